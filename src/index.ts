@@ -29,7 +29,7 @@ export * from './client/errors.js'
 export type { Histogram } from './client/holds/histogram.js'
 export type { HoldEvents, HoldState } from './client/holds/hold.js'
 export type { LockMetrics, LockNumbers } from './client/holds/metrics.js'
-export { type ForgetOptions, forget, join } from './client/join.js'
+export { type ForgetIfSavedOptions, type ForgetOptions, forget, join } from './client/join.js'
 export type { LockInfo, LockManagerSnapshot, Wait, WaitGraph } from './client/locks/info.js'
 export type { Lock, LockMode } from './client/locks/lock.js'
 export type {

@@ -34,6 +34,7 @@ export async function exportRoom(
     optionsOf(options, 'room.export()', 'consistency')['consistency'] ?? 'linearizable',
   )
   const isLocal = consistency === 'local'
+  if (!isLocal) await yjs.mailbox?.read()
   const variables = await (isLocal ? valuesOf(all, all.loaded) : currentValues(scope, all))
   const documents = await yjs.export(isLocal)
   const data = await scope.ask({ type: 'export', consistency, variables, documents }, isLocal ? 'wait' : undefined)

@@ -4,6 +4,7 @@ import type { StorageReason } from '../shared/storage-fault.js'
 import type { Booking, Slot } from './calendar-slots.js'
 import { ComityError } from './comity-error.js'
 
+export { UnsentWorkError } from './unsent-work-error.js'
 export { ComityError }
 
 /**

@@ -4,12 +4,12 @@ import type { Storable, Value } from '../shared/value.js'
 import type { JoinOptions } from './options.js'
 import { browserPlatform, forgetRoom } from './page/browser-platform.js'
 import { PagePeer } from './page/peer.js'
-import { createRooms, type ForgetOptions, type PageRooms } from './page-rooms.js'
+import { createRooms, type ForgetIfSavedOptions, type ForgetOptions, type PageRooms } from './page-rooms.js'
 import { requirePlatform } from './platform.js'
 import type { Room } from './room.js'
 import { keysOf } from './secret.js'
 
-export type { ForgetOptions }
+export type { ForgetIfSavedOptions, ForgetOptions }
 
 const ofBrowser = createRooms({
   require: requirePlatform,
@@ -54,11 +54,14 @@ export function join<P = DeclaredState, S = DeclaredPresence>(
  * so that a later `join` can tell the others that those votes are gone. A private room needs its `secret`: a call without
  * one that finds nothing warns in the console.
  *
+ * With `ifSaved` in place of `acceptDataLoss` it rejects with `UnsentWorkError`, and deletes nothing, while
+ * `hasUnsentWork` of `comity/mailbox` is true.
+ *
  * Rejects with the code `conflict`, and deletes nothing, while this page or another tab has the
  * room open: call `leave()` first. Also rejects with `TypeError` or `RangeError` for wrong
  * arguments, `RoomAuthError`, `UnsupportedError`, `WorkerBlockedError` and `StorageError`. It can be
  * repeated.
  */
-export function forget(room: string, options: ForgetOptions): Promise<void> {
+export function forget(room: string, options: ForgetOptions | ForgetIfSavedOptions): Promise<void> {
   return (installed.at(-1) ?? ofBrowser).forget(room, options)
 }

@@ -22,13 +22,13 @@ export interface RoomsPlatform {
   /** Returns a peer that is not opened yet. */
   createPeer(joining: Joining, onClosed: () => void): PagePeer
   /** Deletes what the browser has stored of a room that this page does not have open. Resolves with false if there was nothing. */
-  forgetRoom(joining: Joining): Promise<unknown>
+  forgetRoom(joining: Joining, ifSaved: boolean): Promise<unknown>
 }
 
 /** The functions of `join.ts`, for one page. */
 export interface PageRooms {
   join<P, S>(room: string, options?: Omit<JoinOptions, 'state'>): Promise<Room<P, S>>
-  forget(room: string, options: ForgetOptions): Promise<void>
+  forget(room: string, options: ForgetOptions | ForgetIfSavedOptions): Promise<void>
 }
 
 /** The options of `forget`. */
@@ -39,6 +39,12 @@ export interface ForgetOptions {
   secret?: string
   /** As for `join`. */
   worker?: () => Worker
+}
+
+/** The options of a `forget` that loses no work. */
+export interface ForgetIfSavedOptions extends Omit<ForgetOptions, 'acceptDataLoss'> {
+  /** The call rejects with `UnsentWorkError` if no server has confirmed all of this browser's work in the room. */
+  ifSaved: true
 }
 
 interface Shared {
@@ -141,8 +147,9 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
     return entry
   }
 
-  async function forget(room: string, options: ForgetOptions): Promise<void> {
-    if (options?.acceptDataLoss !== true)
+  async function forget(room: string, options: ForgetOptions | ForgetIfSavedOptions): Promise<void> {
+    const { acceptDataLoss, ifSaved }: Partial<ForgetOptions & ForgetIfSavedOptions> = options ?? {}
+    if (acceptDataLoss !== true && ifSaved !== true)
       throw new TypeError(
         'options.acceptDataLoss: expected true, since this browser may have the only copy of the room',
       )
@@ -154,7 +161,9 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
     const peer = shared.get(name)?.peer
     if (peer && !peer.isIdle) throw new ComityError('conflict', 'this page has the room open: await room.leave() first')
     peer?.leaveNow()
-    const done = Promise.all([peer?.leaving, forgetting.get(name)]).then(() => platform.forgetRoom(joining))
+    const done = Promise.all([peer?.leaving, forgetting.get(name)]).then(() =>
+      platform.forgetRoom(joining, Boolean(ifSaved)),
+    )
     forgetting.set(
       name,
       done.catch(() => {}),

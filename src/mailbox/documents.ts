@@ -2,10 +2,18 @@
  * All Yjs documents of the room that this page has had from the box, its disk or its providers. What is here never
  * gets less, so a copy with these documents may replace each copy that they have come from (X1).
  */
+import { chunk } from '../bridge/chunk.js'
 import type { Updates } from '../client/documents/documents.js'
-import type { MailedDocument, MailedDocumentHandle } from '../client/page/mailbox.js'
+import type { MailboxGround, MailedDocument, MailedDocumentHandle } from '../client/page/mailbox.js'
 import { isSameBytes } from '../shared/same-bytes.js'
+import { MailboxError } from './error.js'
 import type { Content } from './seal.js'
+
+const loadJoin = /* @__PURE__ */ chunk(
+  'the script that joins documents',
+  'joinUpdates',
+  () => import('../shared/join-updates.js'),
+)
 
 export class MailedDocuments {
   /** Counts the changes that have not come from the box. */
@@ -18,17 +26,24 @@ export class MailedDocuments {
   /** The open documents that may have brought more than `#known`. Finding out takes long, so the app shows them first. */
   readonly #unchecked = new Set<MailedDocument>()
   readonly #changed: (name: string, isOwn: boolean) => void
-  /** This entry loads no Yjs. Until a provider brings it, a document is the list of all its distinct updates. */
+  /** The documents with `gc: false`, as far as a provider or a mark has told. */
+  readonly #keepingDeleted = new Set<string>()
+  /** The documents that came from several copies before `#join` was there. */
+  readonly #unjoined = new Set<string>()
+  /** A room without documents never loads it. */
   #join: MailedDocument['join'] | undefined
+  readonly #outside: MailboxGround['outside']
   #isReceiving = false
 
   /** `isOwn`: the change is this page's work, and has not come from a peer. */
-  constructor(changed: (name: string, isOwn: boolean) => void) {
+  constructor(changed: (name: string, isOwn: boolean) => void, outside: MailboxGround['outside']) {
+    this.#outside = outside
     this.#changed = changed
   }
 
-  open(document: MailedDocument): MailedDocumentHandle {
+  open(document: MailedDocument): Omit<MailedDocumentHandle, 'read'> {
     const { name } = document
+    this.#keepingDeleted[document.keepsDeleted ? 'add' : 'delete'](name)
     this.#join = document.join
     this.#open.set(document, [])
     this.#give(document, this.#known.get(name) ?? [])
@@ -50,20 +65,31 @@ export class MailedDocuments {
     return [...this.#open.keys()].filter((document) => document.name === name)
   }
 
-  /** Takes updates from the box, or with `isOwn` from this browser's disk or an import. */
-  take(name: string, updates: Updates, isOwn: boolean): void {
-    const [known = [], open] = [this.#known.get(name), this.named(name)]
+  /** Takes updates from the box. Content that one copy has dropped does not come back from another. */
+  take(name: string, updates: Updates): void {
+    const known = this.#known.get(name) ?? []
     const more = updates.filter((update) => !known.some((one) => isSameBytes(one, update)))
     if (more.length === 0) return
-    // An open document joins the updates itself.
-    const joined = open.length === 0 && (isOwn || known.length > 0) ? this.#joined(known, more) : [...known, ...more]
-    if (!joined) return
-    this.#known.set(name, joined)
-    for (const document of open) {
-      this.#give(document, more)
-      if (joined.length > 1) this.#ahead.add(document)
-    }
-    if (isOwn) this.#note(name, true)
+    if (known.length > 0 && !this.#join) this.#unjoined.add(name)
+    const joined = known.length > 0 ? this.#join?.(known, more, true).updates : undefined
+    this.#set(name, joined ?? [...known, ...more], more)
+  }
+
+  /** Takes updates from this browser's disk or an import, without their deleted content. Rejects with `MailboxError`. */
+  async takeOwn(name: string, updates: Updates, keepsDeleted = this.#keepingDeleted.has(name)): Promise<void> {
+    const join = this.#join ?? (await this.#load())
+    const joined = join(this.#known.get(name) ?? [], updates, keepsDeleted)
+    if (!joined.isMore) return
+    this.#set(name, joined.updates, joined.updates)
+    this.#note(name, true)
+  }
+
+  /** Joins what `take` had to leave apart. Rejects with `MailboxError`. */
+  async tidy(): Promise<void> {
+    if (this.#unjoined.size === 0) return
+    const join = this.#join ?? (await this.#load())
+    for (const name of this.#unjoined) this.#known.set(name, join([], this.#known.get(name) ?? [], true).updates)
+    this.#unjoined.clear()
   }
 
   /** Counts it as this page's work if a document was opened with more than the box has. */
@@ -99,17 +125,22 @@ export class MailedDocuments {
   #collect(document: MailedDocument): void {
     this.check([document])
     if (this.#ahead.delete(document))
-      this.#known.set(document.name, [document.state(), ...(this.#open.get(document) ?? [])])
+      this.#known.set(document.name, [...document.state(), ...(this.#open.get(document) ?? [])])
   }
 
-  /** Null if `more` is known to add nothing. */
-  #joined(known: Updates, more: Updates): Updates | null {
-    try {
-      const joined = this.#join?.(known, more)
-      if (joined !== undefined) return joined && [joined]
-    } catch {
-      // A damaged update stays beside the sound ones, and a provider that gets it reports it.
+  #set(name: string, all: Updates, more: Updates): void {
+    this.#known.set(name, all)
+    for (const document of this.named(name)) {
+      this.#give(document, more)
+      if (all.length > 1) this.#ahead.add(document)
     }
-    return [...known, ...more]
+  }
+
+  async #load(): Promise<MailedDocument['join']> {
+    const { joinUpdates } = await this.#outside(loadJoin()).catch((cause) => {
+      throw new MailboxError('unreachable', cause.message, { cause })
+    })
+    this.#join = joinUpdates
+    return joinUpdates
   }
 }

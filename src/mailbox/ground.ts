@@ -1,8 +1,10 @@
 /** Chooses the storage and the cache of a page's mailbox. */
 import type { MailboxGround, MailboxParts } from '../client/page/mailbox.js'
 import type { MailboxStorage } from '../shared/mailbox.js'
+import type { MarkStore } from '../shared/unsent-marks.js'
 import { browserCache, noCache } from './cache.js'
 import { httpStorage } from './http.js'
+import { BrowserMarks, noMarks } from './mark-store.js'
 import { guarded } from './own-storage.js'
 
 /** `onProgress` gets the bytes of a download from a server. */
@@ -30,4 +32,12 @@ export function groundOf(
     isOffline: simulated?.isOffline ?? (() => globalThis.navigator?.onLine === false),
     outside: simulated?.outside ?? ((work) => work),
   }
+}
+
+/** A room in memory and a process of Node keep no marks. */
+export function marksOf({ platform, joining, localName }: MailboxParts['peer']): MarkStore {
+  const simulated = platform.mailboxGround?.()
+  if (joining.storage === 'memory') return noMarks
+  if (simulated) return simulated.marks?.() ?? noMarks
+  return platform.documentCopies ? new BrowserMarks(localName) : noMarks
 }

@@ -1,11 +1,17 @@
 /** `comity/mailbox`: work reaches people who are not online together. See docs/guide/mailbox.md. */
 import { typeOf } from '../client/arguments.js'
 import { type EntryPeer, peerOf } from '../client/entry-peer.js'
+import { UnsupportedError } from '../client/errors.js'
+import { localNameFor } from '../client/local-name.js'
 import { type Observable, ObservableValue } from '../client/observable.js'
 import type { Mailbox } from '../client/options.js'
 import type { MailboxParts } from '../client/page/mailbox.js'
+import { readUnsent } from '../client/page/unsent-work.js'
+import { requireDatabaseList } from '../client/platform.js'
 import type { Room } from '../client/room.js'
+import { keysOf } from '../client/secret.js'
 import type { MailboxStorage } from '../shared/mailbox.js'
+import { installed, type UnsentWorkOptions } from '../shared/unsent-marks.js'
 import { isAddress, quoteAddress } from './address.js'
 import { checkOptions, type MailboxOptions } from './options.js'
 import { PageMailbox } from './page-mailbox.js'
@@ -13,7 +19,7 @@ import { Saving } from './saving.js'
 import type { MailboxStatus, SavingStatus } from './status.js'
 
 export { MailboxError, type MailboxReason } from './error.js'
-export type { Mailbox, MailboxOptions, MailboxStatus, MailboxStorage, SavingStatus }
+export type { Mailbox, MailboxOptions, MailboxStatus, MailboxStorage, SavingStatus, UnsentWorkOptions }
 
 let unused: Observable<MailboxStatus> | undefined
 /** For the rooms without a mailbox. */
@@ -53,6 +59,24 @@ export function observeSaving(room: Pick<Room, 'status'>): Observable<SavingStat
   const saving = (peer.mailbox as PageMailbox | undefined)?.saving ?? savings.get(peer) ?? new Saving(peer)
   savings.set(peer, saving)
   return saving.status
+}
+
+/**
+ * Resolves with true if this browser may have work in the room that no server has confirmed. It does not join the room.
+ * A room that was stored without a mailbox, or by release 0.11.0, counts as unsent until a visit has reached `saved`.
+ * Rejects with `TypeError` or `RangeError` for wrong arguments, `RoomAuthError`, `UnsupportedError` and `StorageError`.
+ */
+export async function hasUnsentWork(name: string, options?: UnsentWorkOptions): Promise<boolean> {
+  const ofTestPage = installed.at(-1)
+  if (ofTestPage) return ofTestPage(name, options)
+  const room = await localNameFor(name, options, keysOf)
+  if (typeof indexedDB === 'undefined')
+    throw new UnsupportedError(
+      'indexeddb',
+      "hasUnsentWork() needs IndexedDB. In a test, install a page of 'comity/testing'",
+    )
+  requireDatabaseList('hasUnsentWork()')
+  return readUnsent(room)
 }
 
 function isStorage(given: unknown): boolean {

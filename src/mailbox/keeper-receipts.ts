@@ -21,12 +21,16 @@ export class KeeperReceipts {
   readonly #work = { made: 1, saved: 0 }
   /** By the name of a document, the number of its last edit that the keeper may lack. */
   readonly #edited = new Map<string, number>()
+  /** The documents that go to the keeper from the disk. */
+  readonly #onDisk = new Set<string>()
   /** The updates of variables that the keeper has confirmed, by their authors. */
   readonly #savedUpdates = new Map<string, number>()
   /** The history that has the writes of all ended ones. */
   #carriedInto: string | undefined
   #error: ComityError | undefined
   #isAsking = false
+  /** A keeper has been a member. One that shuts down leaves the room. */
+  #isKept = false
 
   constructor(peer: EntryPeer, changed: () => void) {
     this.#peer = peer
@@ -38,12 +42,18 @@ export class KeeperReceipts {
     if (document !== undefined) this.#edited.set(document, this.#work.made)
   }
 
+  /** The disk may have edits of that document which no provider of this page has. */
+  owe(document: string): void {
+    this.#onDisk.add(document)
+  }
+
   /** Asks the keeper if that is due. Null if the room has neither a keeper nor a mailbox. */
   confirmation(): Confirmation | null {
     const { connection, members, mailbox } = this.#peer
     const keepers = members.filter(({ browserId }) => isKeeperId(browserId))
     const { phase = 'joining', history } = connection.status ?? {}
-    if (keepers.length === 0 && !mailbox) return null
+    this.#isKept ||= keepers.length > 0
+    if (!this.#isKept && !mailbox) return null
     const hasWork = this.#work.made > this.#work.saved
     if (!hasWork && (phase !== 'ready' || history === this.#carriedInto)) return { stage: 'confirmed', hasWork }
     if (this.#leads) this.#askSoon()
@@ -120,10 +130,12 @@ export class KeeperReceipts {
   async #askForDocument(name: string): Promise<void> {
     const { documents } = this.#peer
     const open = [...documents.open].find((one) => one.name === name && one.isConnected())
-    const isKept = open
-      ? (await open.flush()).keepers.length > 0
-      : await documents.keepers.request({ name, updates: (await documents.copies()?.read(name)) ?? [] })
-    if (!isKept)
-      throw new ComityError('storage', `the room's keeper stores no Yjs documents, such as ${JSON.stringify(name)}`)
+    let isKept = !open || (await open.flush()).keepers.length > 0
+    const copies = documents.copies()
+    if (isKept && (!open || this.#onDisk.has(name)) && (await copies?.names())?.includes(name))
+      isKept = (await documents.keepers.request({ name, updates: (await copies?.read(name)) ?? [] })) !== null
+    else if (!open) await Promise.all(documents.closing)
+    if (isKept) this.#onDisk.delete(name)
+    else throw new ComityError('storage', `the room's keeper stores no Yjs documents, such as ${JSON.stringify(name)}`)
   }
 }

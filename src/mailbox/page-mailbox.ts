@@ -1,5 +1,4 @@
 /** The mailbox of one peer: connects its parts, runs their steps one at a time, and tells the app its state. */
-import type { Updates } from '../client/documents/documents.js'
 import type { ComityError } from '../client/errors.js'
 import { ObservableValue } from '../client/observable.js'
 import type { MailboxParts, MailedDocument, MailedDocumentHandle, OpenMailbox } from '../client/page/mailbox.js'
@@ -7,13 +6,13 @@ import { knowsKeeper } from '../client/page/waiting/waiting.js'
 import type { Timer } from '../shared/instant.js'
 import type { MailboxStorage } from '../shared/mailbox.js'
 import { Box } from './box.js'
+import { CatchUp } from './catch-up.js'
 import { MailedDocuments } from './documents.js'
 import { MailboxError } from './error.js'
-import { groundOf } from './ground.js'
+import { groundOf, marksOf } from './ground.js'
 import { Opening } from './opening.js'
 import { type MailboxOptions, type MailboxSettings, settingsOf } from './options.js'
 import { Outage } from './outage.js'
-import { sendAfter } from './pace.js'
 import { Reader } from './reader.js'
 import { type Confirmation, Saving } from './saving.js'
 import { keysOf } from './seal.js'
@@ -25,8 +24,6 @@ import { Witness } from './witness.js'
 const retryAfter = { first: 1_000, most: 30_000 } as const
 /** The longest wait of `flush`, ms: as long as `leave()` waits for writes. */
 const flushWithin = 5_000
-/** A document that is opened this long after the last read causes another one, ms: the least time between two copies. */
-const freshFor = 2_000
 
 export class PageMailbox implements OpenMailbox {
   readonly status: ObservableValue<MailboxStatus> = new ObservableValue<MailboxStatus>({ state: 'reading' })
@@ -34,6 +31,7 @@ export class PageMailbox implements OpenMailbox {
   readonly settings: MailboxSettings
   readonly saving: Saving
   readonly #outage: Outage
+  readonly #catchUp: CatchUp
   readonly #parts: MailboxParts
   readonly #box: Box
   readonly #documents: MailedDocuments
@@ -54,9 +52,6 @@ export class PageMailbox implements OpenMailbox {
   #isWoken = false
   #wantsRead = false
   #visits = 0
-  /** When the documents on the browser's disk are added. Providers have opened by then, and have brought Yjs. */
-  #storedAt: number | undefined
-  #hasStored = false
 
   constructor(parts: MailboxParts, where: string | MailboxStorage, options: MailboxOptions) {
     const { peer } = parts
@@ -67,7 +62,10 @@ export class PageMailbox implements OpenMailbox {
     this.settings = settingsOf(options, joining.defaults)
     this.#parts = parts
     this.#box = new Box(ground, keysOf(joining.room, joining.keys?.linkKey), connection.clock, () => this.start.look())
-    this.#documents = new MailedDocuments((name, isOwn) => (isOwn ? this.saving.worked(name) : this.#sender.changed()))
+    this.#documents = new MailedDocuments(
+      (name, isOwn) => (isOwn ? this.saving.worked(name) : this.#sender.changed()),
+      ground.outside,
+    )
     this.#reader = new Reader(parts, this.#box, this.#documents, this.#wake)
     this.#sender = new Sender(parts, this.#box, this.#reader, this.#documents, this.#wake)
     this.start = new Opening(parts, this.#box, this.#reader, {
@@ -91,10 +89,18 @@ export class PageMailbox implements OpenMailbox {
       this.#witness = new Witness(parts, this.start, this.#reader, () => !!ground.isOffline?.())
     peer.documents.mailbox = {
       all: () => this.#documents.all().map(([name, updates]) => ({ name, updates })),
-      add: (name, updates) => this.#documents.take(name, updates, true),
+      add: (name, updates) => this.#documents.takeOwn(name, updates),
+      read: () => this.#catchUp.forExport().then(() => this.#documents.tidy().catch(() => {})),
     }
     this.#outage = new Outage(parts)
+    this.#catchUp = new CatchUp(parts, this.#reader, this.#outage, {
+      hasRoom: () => this.start.hasRoom,
+      taken: () => this.#box.lost && this.#sender.changed(),
+    })
     this.saving = new Saving(peer, {
+      marks: marksOf(peer),
+      changed: this.#wake,
+      take: (name, updates, keepsDeleted) => this.#documents.takeOwn(name, updates, keepsDeleted),
       confirmation: () => (this.#isUnused ? null : this.#confirmation()),
       counted: () => (this.#uncount ? 1 : 0),
       worked: (document) => this.#sender.worked(document),
@@ -113,7 +119,7 @@ export class PageMailbox implements OpenMailbox {
 
   get isBusy(): boolean {
     const isOpening = this.#isJoining && this.start.hasRoom
-    return !this.#error && (this.#isRunning || this.#planned !== null || isOpening)
+    return !this.#error && (this.#isRunning || this.#planned !== null || isOpening || this.saving.isCollecting)
   }
 
   hasCopy(): Promise<boolean> {
@@ -133,12 +139,10 @@ export class PageMailbox implements OpenMailbox {
   }
 
   openDocument(document: MailedDocument): MailedDocumentHandle {
-    // A page that has come and gone during this visit may have edited it.
-    this.#wantsRead ||= this.#reader.visit.stage === 'applied' && this.#now > this.#reader.readAt + freshFor
     const handle = this.#documents.open(document)
     this.#wake()
     this.#show()
-    return handle
+    return { ...handle, read: this.#catchUp.forDocument() }
   }
 
   #listen(): void {
@@ -146,7 +150,12 @@ export class PageMailbox implements OpenMailbox {
     const { connection } = peer
     const sendSealed = (): void => void this.#sender.send().then(this.#wake, (error) => this.#failed(error))
     let wasVisible = true
-    peer.onpeerchange(() => peer.suspended && sendSealed())
+    let wasSuspended = false
+    peer.onpeerchange(() => {
+      if (peer.suspended) sendSealed()
+      if (peer.suspended !== wasSuspended && !connection.ended) this.saving.marks.renew(peer.suspended)
+      wasSuspended = peer.suspended
+    })
     connection.listen({
       status: () => this.#sender.changed(),
       // The read fails only if the room has ended.
@@ -157,7 +166,10 @@ export class PageMailbox implements OpenMailbox {
           sendSealed()
           this.#sender.hurry()
         }
+        const isShown = !wasVisible && connection.isVisible && this.#reader.visit.stage === 'applied'
         wasVisible = connection.isVisible
+        this.#wantsRead ||= isShown
+        if (isShown) this.#wake()
       },
       ended: () => {
         sendSealed()
@@ -218,12 +230,7 @@ export class PageMailbox implements OpenMailbox {
     }
     if (visit.stage === 'taken' && connection.status?.phase === 'ready')
       if (await connection.call({ type: 'mail.mark', consistency: 'local' })) visit.stage = 'applied'
-    if (!this.#hasStored) {
-      this.#storedAt ??= this.#now + sendAfter
-      if (this.#now < this.#storedAt && this.#flushes.size === 0) return this.#storedAt
-      await this.#addStored()
-      return 0
-    }
+    await this.#documents.tidy()
     this.#documents.check()
     const at = await this.#sender.step()
     if (!this.#sender.error) this.#failures = 0
@@ -236,23 +243,6 @@ export class PageMailbox implements OpenMailbox {
     if (!this.#isUnused) await reader.read().then(() => reader.take())
     const hasCopy = !this.#isUnused && !reader.error && this.#box.sound.length > 0
     await this.#parts.peer.connection.call({ type: 'mail.checked', consistency: 'local', hasCopy })
-  }
-
-  /** An earlier page of this browser may have ended before its edits were sent. */
-  async #addStored(): Promise<void> {
-    const { peer } = this.#parts
-    const copies = peer.hasDatabases ? peer.platform.documentCopies?.(peer.localName) : undefined
-    const skip = ({ message }: Error): never[] => {
-      peer.warn(`cannot pass a stored document on to its mailbox: ${message}`)
-      return []
-    }
-    for (const name of (await copies?.names().catch(skip)) ?? []) {
-      if (this.#documents.named(name).length > 0 || peer.connection.ended) continue
-      const updates: Updates | undefined = await copies?.read(name).catch(skip)
-      this.#documents.take(name, updates ?? [], true)
-    }
-    this.#hasStored = true
-    if (peer.variables.hadRoom) this.saving.worked()
   }
 
   /** The page may have been offline, so it reads before it writes again. Returns the time of that. */
@@ -288,7 +278,7 @@ export class PageMailbox implements OpenMailbox {
     this.#count()
     this.saving.look()
     const isOver = peer.connection.ended || this.#error || this.#isUnused || peer.connection.keepsCalls
-    if (isOver || (!this.#sender.isSending && this.#documents.isChecked)) for (const end of this.#flushes) end()
+    if (isOver || this.#isSent) for (const end of this.#flushes) end()
   }
 
   #describe(): MailboxStatus {
@@ -298,21 +288,21 @@ export class PageMailbox implements OpenMailbox {
     const error = refusal ?? this.#error ?? (hasOnlyDamage ? loss : undefined)
     if (error) return { state: (error as MailboxError).reason === 'unreachable' ? 'unreachable' : 'refused', error }
     const isRead = visit.stage === 'applied' || (visit.stage === 'taken' && !this.#isJoining)
-    const state = !isRead
-      ? 'reading'
-      : this.#sender.isSending || !this.#hasStored || !this.#documents.isChecked
-        ? 'sending'
-        : 'current'
+    const state = !isRead ? 'reading' : !this.#isSent ? 'sending' : 'current'
     return { state, ...(loss && { error: loss }) }
   }
 
   #confirmation(): Confirmation {
     const { visit, refusal, loss } = this.#reader
-    const { hasWork, isSending } = this.#sender
-    const isSent = !isSending && this.#hasStored && this.#documents.isChecked && !refusal
+    const { hasWork } = this.#sender
+    const isSent = this.#isSent && !refusal
     const stage = visit.stage !== 'applied' ? 'loading' : isSent ? 'confirmed' : 'sending'
     const outage = this.#outage.offline ?? (visit.stage === 'taken' ? this.#outage.unready : undefined)
     return { stage, hasWork, loss, obstacle: refusal ?? this.#error ?? outage }
+  }
+
+  get #isSent(): boolean {
+    return !this.#sender.isSending && this.#documents.isChecked && !this.saving.isCollecting
   }
 
   get #error(): ComityError | undefined {

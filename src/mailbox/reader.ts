@@ -110,7 +110,7 @@ export class Reader {
     for (const copy of this.untaken) {
       if (this.#opened.has(copy)) continue
       this.#opened.add(copy)
-      for (const [name, updates] of copy.content.documents) this.#documents.take(name, updates, false)
+      for (const [name, updates] of copy.content.documents) this.#documents.take(name, updates)
     }
   }
 

@@ -1,13 +1,17 @@
-/** Tells a person where her work is (X8). A keeper confirms it if the room has one, and else the box. */
-import type { OpenDocument } from '../client/documents/documents.js'
+/** Tells a person where her work is, and keeps its stored mark (X8). A keeper confirms the work if there is one, and else the box. */
+import type { OpenDocument, Updates } from '../client/documents/documents.js'
 import type { EntryPeer } from '../client/entry-peer.js'
 import { ComityError } from '../client/errors.js'
 import { ObservableValue } from '../client/observable.js'
 import type { Timer } from '../shared/instant.js'
+import type { MarkStore } from '../shared/unsent-marks.js'
+import { EarlierWork } from './earlier-work.js'
 import { KeeperReceipts } from './keeper-receipts.js'
+import { noMarks } from './mark-store.js'
+import { Marks } from './marks.js'
 import type { SavingStatus } from './status.js'
 
-/** Time between two looks while a server is awaited, ms. No event tells that signaling has fallen silent. */
+/** Time between two looks while something is awaited, ms. No event tells that signaling has fallen silent. */
 const lookEvery = 250
 
 /** How far a server has the work of this page. */
@@ -24,30 +28,55 @@ export interface Confirmation {
 
 /** The page's mailbox, as far as its work is concerned. */
 export interface BoxRoute {
+  readonly marks: MarkStore
   /** Null in a room with a keeper. */
   confirmation(): Confirmation | null
   /** How many of `room.unsaved` stand for the box. */
   counted(): number
   worked(document?: string): void
+  /** Adds a document from the disk to the next copy. */
+  take(name: string, updates: Updates, keepsDeleted: boolean | undefined): Promise<void>
+  /** `isCollecting` may have changed. */
+  changed(): void
 }
 
 export class Saving {
   readonly status: ObservableValue<SavingStatus> = new ObservableValue<SavingStatus>({ state: 'loading' })
+  readonly marks: Marks
   readonly #peer: EntryPeer
   readonly #box: BoxRoute | undefined
   readonly #keeper: KeeperReceipts
+  readonly #earlier: EarlierWork
+  /** The documents with unconfirmed edits, each with whether it keeps deleted content. */
+  readonly #documents = new Map<string, boolean>()
   /** The documents that were edited while their providers were not connected. */
   readonly #withheld = new Set<OpenDocument>()
   /** An unconfirmed edit is on no disk. */
   #hasVolatile = false
+  /** The page has worked since its mark was last removed. */
+  #hasWorked = false
+  /** The last history that the page was in. */
+  #history: string | undefined
   #timer: Timer | undefined
 
   /** With `box`, the mailbox calls `look` after each change, and `worked` for each settled write. */
   constructor(peer: EntryPeer, box?: BoxRoute) {
     const { connection, documents } = peer
+    const changed = box?.changed ?? this.look
     this.#peer = peer
     this.#box = box
     this.#keeper = new KeeperReceipts(peer, this.look)
+    this.marks = new Marks(peer, box?.marks ?? noMarks, changed)
+    this.#earlier = new EarlierWork(peer, this.marks, {
+      changed,
+      worked: () => this.worked(),
+      takeDocument: async (name, updates, keepsDeleted) => {
+        if (box?.confirmation()) await box.take(name, updates, keepsDeleted)
+        this.#keeper.owe(name)
+        this.#documents.set(name, keepsDeleted ?? this.#documents.get(name) ?? false)
+        this.worked(name)
+      },
+    })
     connection.unsaved.onadd = this.look
     connection.unsaved.count.onChange(this.look)
     connection.listen({ status: this.look, members: this.look, ended: this.look })
@@ -58,8 +87,15 @@ export class Saving {
     this.look()
   }
 
+  /** True while this page has yet to take over work of earlier pages, and can. */
+  get isCollecting(): boolean {
+    return this.#earlier.isDue && !this.#earlier.error && this.#peer.connection.status?.phase === 'ready'
+  }
+
   /** A write of this page has settled, or the page has changed that document. */
   worked(document?: string): void {
+    if (document !== undefined && !this.#documents.has(document)) this.#documents.set(document, false)
+    this.#hasWorked = true
     this.#keeper.worked(document)
     this.#box?.worked(document)
     this.look()
@@ -67,20 +103,31 @@ export class Saving {
 
   readonly look = (): void => {
     const { connection } = this.#peer
-    for (const document of this.#withheld) {
-      if (!document.isConnected()) continue
-      this.#withheld.delete(document)
-      this.worked(document.name)
-    }
-    const [{ current }, next] = [this.status, this.#describe()]
-    if (connection.ended) this.#timer?.cancel()
-    else if (next.state === 'loading' || next.state === 'saving') this.#lookLater()
+    this.#releaseWithheld()
+    const server = this.#box?.confirmation() ?? this.#keeper.confirmation()
+    const isWriting = connection.unsaved.count.current > (this.#box?.counted() ?? 0)
+    const isHolding = isWriting || this.#withheld.size > 0 || this.#earlier.hasLeft
+    const hasWork = isHolding || (server?.hasWork ?? true)
+    this.#hasWorked ||= isHolding
+    this.#keepMark(connection.ended ? null : server, hasWork)
+    const [{ current }, next] = [this.status, this.#describe(server, isWriting, hasWork)]
+    if (connection.ended) {
+      this.#timer?.cancel()
+      // The providers of a room that has failed still store their edits.
+      this.marks.end(connection.ended.code === 'room-left')
+    } else if (
+      next.state === 'loading' ||
+      next.state === 'saving' ||
+      (server && next.state === 'local' && !server.obstacle)
+    )
+      this.#lookLater()
     if (next.state !== current.state || next.error?.message !== current.error?.message) this.status.set(next)
     if (connection.ended) this.status.end()
   }
 
   #edited(document: OpenDocument): void {
     this.#hasVolatile ||= !document.isStored
+    this.#documents.set(document.name, document.keepsDeleted)
     if (document.isConnected()) this.worked(document.name)
     else {
       this.#withheld.add(document)
@@ -88,19 +135,43 @@ export class Saving {
     }
   }
 
-  #describe(): SavingStatus {
+  #releaseWithheld(): void {
+    const { documents, connection } = this.#peer
+    for (const document of this.#withheld) {
+      const isStored = !documents.open.has(document) && connection.unsaved.count.current <= (this.#box?.counted() ?? 0)
+      if (!document.isConnected() && !isStored) continue
+      this.#withheld.delete(document)
+      if (isStored) this.#earlier.leave(document.name, document.keepsDeleted)
+      else this.worked(document.name)
+    }
+  }
+
+  #keepMark(server: Confirmation | null, hasWork: boolean): void {
+    const { connection, peerId } = this.#peer
+    const isLoaded = server !== null && server.stage !== 'loading'
+    this.#history = connection.status?.history ?? this.#history
+    this.#earlier.look(isLoaded && connection.status?.phase === 'ready')
+    // In a busy room the page may never cease to send the work of others.
+    if (!hasWork && isLoaded && (server.stage === 'confirmed' || !server.obstacle)) {
+      this.#hasWorked = this.#hasVolatile = false
+      this.#documents.clear()
+      this.marks.clear()
+    } else if (this.#hasWorked) this.marks.set({ documents: [...this.#documents], peerId, history: this.#history })
+  }
+
+  #describe(server: Confirmation | null, isWriting: boolean, hasWork: boolean): SavingStatus {
     const { connection, storage } = this.#peer
-    const server = this.#box?.confirmation() ?? this.#keeper.confirmation()
-    const isWriting = connection.unsaved.count.current > (this.#box?.counted() ?? 0)
-    const hasWork = isWriting || this.#withheld.size > 0 || (server?.hasWork ?? true)
-    this.#hasVolatile &&= hasWork
-    const isInMemory = isWriting || (hasWork && (this.#hasVolatile || storage === 'memory'))
+    const marks = this.marks
+    const isInMemory = isWriting || (hasWork && (this.#hasVolatile || storage === 'memory' || !marks.isStored))
     if (!server) return { state: isInMemory ? 'saving' : 'local' }
     const { stage, loss } = server
-    if (stage === 'confirmed' && !hasWork) return { state: 'saved', ...(loss && { error: loss }) }
-    const error = server.obstacle ?? connection.ended ?? (stage === 'confirmed' ? this.#whyWithheld() : undefined)
-    if (error) return { state: isInMemory ? 'saving' : 'local', error }
-    return { state: stage === 'loading' && !hasWork ? 'loading' : 'saving', ...(loss && { error: loss }) }
+    const hasOthers = this.#earlier.isDue || marks.others.length > 0
+    if (stage === 'confirmed' && !hasWork && !hasOthers) return { state: 'saved', ...(loss && { error: loss }) }
+    const obstacle = server.obstacle ?? connection.ended ?? this.#earlier.error
+    const error = obstacle ?? (stage === 'confirmed' ? this.#whyWithheld() : undefined)
+    if (error) return { state: isInMemory ? 'saving' : 'local', error: marks.error ?? error }
+    const isLoading = !hasWork && (stage === 'loading' || !marks.isRead)
+    return { state: isLoading ? 'loading' : 'saving', ...(loss && { error: loss }) }
   }
 
   #whyWithheld(): ComityError | undefined {

@@ -80,7 +80,9 @@ export function createNodeRooms(more: Partial<Joining> = {}): NodeRooms {
     },
 
     async forget(room, options) {
-      const directory = pathOf(checkMembers(options, 'options')['directory'])
+      const { directory: given, ifSaved } = checkMembers(options, 'options')
+      if (ifSaved) throw new TypeError('options.ifSaved: only a browser has this option')
+      const directory = pathOf(given)
       await pageOf({ directory, webrtc: undefined }).forget(room, options)
     },
   }

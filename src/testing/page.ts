@@ -1,5 +1,6 @@
 import { ComityError } from '../client/errors.js'
 import { type forget, installed, type join } from '../client/join.js'
+import { localNameFor } from '../client/local-name.js'
 import { disposable, type Subscription } from '../client/observable.js'
 import type { Joining } from '../client/options.js'
 import { createRooms, type PageRooms, type RoomsPlatform } from '../client/page-rooms.js'
@@ -7,6 +8,7 @@ import type { PageCondition } from '../contract/messages.js'
 import type { VisitOptions } from '../guests/guest/types.js'
 import { visitOn } from '../guests/guest/visit.js'
 import { type GuestPlatform, installed as installedForGuests } from '../guests/platform.js'
+import { installed as installedForMarks } from '../shared/unsent-marks.js'
 import type { SimGuests } from '../simulation/doubles/guests.js'
 import type { Thread } from '../simulation/doubles/thread.js'
 import type { World } from '../simulation/doubles/world.js'
@@ -19,6 +21,8 @@ import type { Seat, TestRoom, Visitor } from './room.js'
 export interface PageSurroundings extends Pick<RoomsPlatform, 'keysOf'> {
   readonly world: World
   readonly guests: SimGuests
+  /** By local name. */
+  readonly rooms: ReadonlyMap<string, TestRoom>
   roomOf(joining: Joining): TestRoom
   seats(): readonly Seat[]
 }
@@ -27,6 +31,7 @@ export class MemoryPage implements TestPage {
   readonly browser: string
   readonly join: typeof join
   readonly forget: typeof forget
+  readonly hasUnsentWork: TestPage['hasUnsentWork']
   readonly visit: TestPage['visit']
   readonly #network: PageSurroundings
   readonly #forGuests: GuestPlatform
@@ -45,10 +50,17 @@ export class MemoryPage implements TestPage {
       keysOf: network.keysOf,
       createPeer: (joining, onClosed) =>
         network.roomOf(joining).createPeer(visitor, joining, onClosed, this.#forGuests),
-      forgetRoom: async (joining) => network.roomOf(joining).forget(visitor),
+      forgetRoom: async (joining, ifSaved) => network.roomOf(joining).forget(visitor, ifSaved),
     })
     this.join = (name, options) => this.#rooms.join(name, withAddress(options))
     this.forget = this.#rooms.forget
+    this.hasUnsentWork = async (name, options) => {
+      this.#requireOpen()
+      const room = await localNameFor(name, options, network.keysOf)
+      // A read of the disk follows the writes that have begun.
+      await new Promise<void>((resolve) => network.world.after(0, 'read of marks', resolve))
+      return network.rooms.get(room)?.hasUnsentWork(visitor.browserId) ?? false
+    }
     this.visit = async (ticket, options = {}) => {
       this.#requireOpen()
       return visitOn(this.#forGuests, ticket, options as VisitOptions)
@@ -59,11 +71,14 @@ export class MemoryPage implements TestPage {
     if (this.#isDiscarded) this.#requireOpen()
     const entry = { ...this.#rooms, join: this.join }
     const forGuests = { ...this.#forGuests }
+    const forMarks: TestPage['hasUnsentWork'] = (name, options) => this.hasUnsentWork(name, options)
     installed.push(entry)
+    installedForMarks.push(forMarks)
     installedForGuests.push(forGuests)
     const installation = disposable(() => {
       if (!this.#installations.delete(installation)) return
       installed.splice(installed.indexOf(entry), 1)
+      installedForMarks.splice(installedForMarks.indexOf(forMarks), 1)
       installedForGuests.splice(installedForGuests.indexOf(forGuests), 1)
     })
     this.#installations.add(installation)

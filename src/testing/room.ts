@@ -1,9 +1,10 @@
-import { ComityError } from '../client/errors.js'
+import { ComityError, UnsentWorkError } from '../client/errors.js'
 import type { Joining } from '../client/options.js'
 import { PagePeer } from '../client/page/peer.js'
 import type { RoomHandle } from '../client/room-handle.js'
 import type { GuestPlatform } from '../guests/platform.js'
 import { defaultSnapshotSizes } from '../host/log/state-machine.js'
+import { isUnsent } from '../shared/unsent-marks.js'
 import type { Value } from '../shared/value.js'
 import { SimBrowser } from '../simulation/doubles/browser.js'
 import type { DeviceClockOptions } from '../simulation/doubles/clock.js'
@@ -156,17 +157,23 @@ export class TestRoom implements Stage {
   }
 
   /** Deletes what the page's browser has of the room, and returns whether it had any. Throws `conflict` while one of its tabs has it open. */
-  forget({ browserId, thread }: Visitor): boolean {
+  forget({ browserId, thread }: Visitor, ifSaved = false): boolean {
     const { browser, leftovers } = this.#siteOf(browserId)
     if (this.seats.some((seat) => seat.browser === browser && seat.thread !== thread)) {
       const message = 'another tab of this browser has the room open: leave or close it first. Nothing was deleted'
       throw new ComityError('conflict', message)
     }
+    if (ifSaved && this.hasUnsentWork(browserId)) throw new UnsentWorkError()
     const hadRoom = browser.disks.size > 0
     browser.forgetRoom()
     leftovers.clear()
     this.#sessions.delete(thread)
     return hadRoom
+  }
+
+  hasUnsentWork(browserId: string): boolean {
+    const browser = this.#sites.get(browserId)?.browser
+    return browser !== undefined && isUnsent([...browser.marks.stored.keys()], browser.disks.size > 0)
   }
 
   /** The browser, which has no open page, has lost its storage. */

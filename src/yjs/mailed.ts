@@ -1,19 +1,21 @@
 /** What `comity/mailbox` needs of a connected document. That entry loads no Yjs itself. */
 import { type Doc, encodeStateAsUpdate } from 'yjs'
-import type { Updates } from '../client/documents/documents.js'
 import { report } from '../client/observable.js'
 import type { MailedDocument } from '../client/page/mailbox.js'
+import { joinUpdates } from '../shared/join-updates.js'
 import { isSameBytes } from '../shared/same-bytes.js'
 import type { Connection } from './connection.js'
 import { contentOf, noUpdate } from './content.js'
-import { encodeStateVectorFromUpdate, mergeUpdates, yjs } from './packages.js'
+import { encodeStateVectorFromUpdate, yjs } from './packages.js'
 
 /** `origin` marks the updates that come from the mailbox. */
 export function mailedOf(name: string, doc: Doc, origin: unknown, connection: Connection): MailedDocument {
   return {
     name,
-    join,
-    state: () => encodeStateAsUpdate(doc),
+    join: joinUpdates,
+    keepsDeleted: !doc.gc,
+    // An `UndoManager` keeps deleted content in the document.
+    state: () => joinUpdates([], [encodeStateAsUpdate(doc)], !doc.gc).updates,
     flush: async () => (await connection.flush()).pages,
     exceeds([known = noUpdate]) {
       try {
@@ -37,12 +39,4 @@ export function mailedOf(name: string, doc: Doc, origin: unknown, connection: Co
       return isSound
     },
   }
-}
-
-function join(known: Updates, more: Updates): Uint8Array | null {
-  const before = mergeUpdates([noUpdate, ...known])
-  const after = mergeUpdates([before, ...more])
-  // Each difference has all deletions, and what lies beyond the state vector.
-  const vector = encodeStateVectorFromUpdate(before)
-  return isSameBytes(yjs.diffUpdate(before, vector), yjs.diffUpdate(after, vector)) ? null : after
 }

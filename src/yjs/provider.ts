@@ -82,6 +82,8 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   #connection: Connection | null = null
   /** Set while the provider is connected in a room with a mailbox. */
   #mailed: MailedDocumentHandle | undefined
+  /** True until the mailbox has been read for this connection. */
+  #awaitsBox = false
   /** Counts this page's edits, and those of them that a flush has covered. What `doc` has at first counts as one. */
   readonly #edits = { made: 0, flushed: 0 }
   /** Set by `destroy()` if there is something to flush. */
@@ -156,10 +158,12 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
 
   /**
    * True while this browser's copy is loaded, the room is past `joining`, and each keeper and each page
-   * that has the document open has answered. An absent page may still have more, so it never means that the document is new.
+   * that has the document open has answered. With a mailbox it also waits for a room and for a read of the box.
+   * An absent page may still have more, so it never means that the document is new.
    */
   get synced(): boolean {
-    return this.#isConnected && this.#room.status !== 'joining' && this.#connection?.document.isAnswered === true
+    const isAnswered = this.#connection?.document.isAnswered === true && !this.#awaitsBox
+    return this.#isConnected && this.#room.status !== 'joining' && isAnswered
   }
 
   /**
@@ -372,7 +376,13 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     }
     connectedOf.set(this.#peer, (connectedOf.get(this.#peer) ?? new Set()).add(this))
     this.#connection.awareness.greet()
-    this.#mailed = this.#peer.mailbox?.openDocument(mailedOf(name, doc, this, this.#connection))
+    this.#awaitsBox = this.#peer.mailbox !== undefined
+    const mailed = this.#peer.mailbox?.openDocument(mailedOf(name, doc, this, this.#connection))
+    this.#mailed = mailed
+    void mailed?.read.then(() => {
+      if (mailed === this.#mailed) this.#awaitsBox = false
+      this.#show()
+    })
   }
 
   #show(): void {

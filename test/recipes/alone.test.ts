@@ -135,4 +135,7 @@ it('joins after a reload without waiting for the room, also if the service worke
   await story.settle(room.ready)
 })
 
-itRunsEveryBlock(manual, { 'await forget(': 'needs IndexedDB: test/browser/week.spec.ts runs it' })
+itRunsEveryBlock(manual, {
+  'await forget(': 'needs IndexedDB: test/browser/week.spec.ts runs it',
+  logOut: 'needs a mailbox: logout.test.ts runs it',
+})

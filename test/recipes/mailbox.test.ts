@@ -6,7 +6,7 @@ import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
 const manual = ['docs/guide/mailbox.md', 'docs/reference/mailbox.md']
 
-it('gives people who come in turn one ticket each, and says when absent people will not see one', async () => {
+it('gives people who come in turn one ticket each, and says when only this device has one', async () => {
   const { network, done, until } = await planTrip()
   for (const [i, name] of ['ann', 'ben', 'ann', 'cat'].entries()) {
     const page = network.page(name)
@@ -20,7 +20,7 @@ it('gives people who come in turn one ticket each, and says when absent people w
     await until(() => hint.textContent === 'Saving…')
     await until(() => hint.textContent !== 'Saving…')
     expect(button.textContent).toBe(`Ticket ${i + 1}`)
-    expect(hint.textContent).toMatch(name === 'cat' ? /^Absent people/ : /^Saved$/)
+    expect(hint.textContent).toMatch(name === 'cat' ? /^Saved on this device only$/ : /^Saved$/)
     page.crash()
   }
 })

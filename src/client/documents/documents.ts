@@ -62,7 +62,12 @@ export class PageDocuments {
   readonly closing = new Set<Promise<void>>()
   readonly keepers: DocumentKeepers
   /** The documents of the room's mailbox. */
-  mailbox?: { all(): KeptContent[]; add(name: string, updates: Updates): void }
+  mailbox?: {
+    all(): KeptContent[]
+    add(name: string, updates: Updates): Promise<void>
+    /** Resolves when the room has what the box has now, or cannot have it. */
+    read(): Promise<void>
+  }
   /** Called when the page edits a document, before the edit is stored. */
   onedit?: (document: OpenDocument) => void
   /** Returns null for a room without a disk. */
@@ -126,7 +131,7 @@ export class PageDocuments {
     }
     // A provider may have opened it meanwhile.
     for (const one of this.#named(name)) one.merge(updates)
-    this.mailbox?.add(name, updates)
+    await this.mailbox?.add(name, updates)
   }
 
   #named(name: string): OpenDocument[] {

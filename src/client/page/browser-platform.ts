@@ -158,9 +158,10 @@ export const browserPlatform: PagePlatform = {
 }
 
 /** Deletes a room: its databases in the worker, and what pages have stored themselves. False if the browser never had it. */
-export async function forgetRoom(joining: Joining): Promise<boolean> {
+export async function forgetRoom(joining: Joining, ifSaved?: boolean): Promise<boolean> {
   requireDatabaseList('forget()')
   const room = localNameOf(joining)
+  if (ifSaved) await (await import('./unsent-work.js')).requireSaved(room)
   const started = await startWorker(browserLocks, joining.worker ?? undefined, false, noteCreated)
   if (!started.ok) throw errorOf(started.failure)
   const forgotten = await started.value.forget(room).finally(() => started.value.close())

@@ -1,5 +1,8 @@
 /** What a page's peer and `comity/mailbox` know of each other. This file has only types, so the core loads nothing of it. */
+
+import type { joinUpdates } from '../../shared/join-updates.js'
 import type { ListingStorage } from '../../shared/mailbox.js'
+import type { MarkStore } from '../../shared/unsent-marks.js'
 import type { Updates } from '../documents/documents.js'
 import type { PagePeer } from './peer.js'
 import type { PageLinks } from './platform.js'
@@ -17,19 +20,23 @@ export interface MailboxParts {
 /** A Yjs document whose provider is connected. */
 export interface MailedDocument {
   readonly name: string
-  /** The whole document. */
-  state(): Uint8Array
+  /** True for a document with `gc: false`. */
+  readonly keepsDeleted: boolean
+  /** The whole document, without deleted content unless it keeps that. */
+  state(): Updates
   /** False if the document is known to have nothing beyond these updates, which it has received. */
   exceeds(updates: Updates): boolean
   /** Returns false if Yjs cannot read the update. */
   receive(update: Uint8Array): boolean
   /** Resolves with the peers that have all that the document has now. */
   flush(): Promise<readonly string[]>
-  /** One update with all of both lists, or null if `more` adds nothing. It works for any document, and throws for damage. */
-  readonly join: (known: Updates, more: Updates) => Uint8Array | null
+  /** Saves the mailbox a download. */
+  readonly join: typeof joinUpdates
 }
 
 export interface MailedDocumentHandle {
+  /** Resolves when the page has a room, and the document has what the box has, or cannot have it now. */
+  readonly read: Promise<void>
   changed(isOwn: boolean): void
   close(): void
 }
@@ -59,6 +66,8 @@ export interface MailboxGround {
   readonly cache: CopyCache
   /** Whether the browser knows that it has no network. */
   isOffline?(): boolean
+  /** Each call is that of another page. */
+  readonly marks?: () => MarkStore
   /** Settles as `work` does, which takes real time, in a task of the page. */
   outside<T>(work: Promise<T>): Promise<T>
 }

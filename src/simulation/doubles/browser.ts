@@ -13,6 +13,7 @@ import { copyOf } from './copy.js'
 import { SimDisk, type WriteListener } from './disk.js'
 import { SimDocuments } from './documents.js'
 import { SimLocks } from './locks.js'
+import { SimMarks } from './marks.js'
 import { SimNotes } from './notes.js'
 import type { Prng } from './prng.js'
 import { SimTextStorage } from './text-storage.js'
@@ -64,6 +65,7 @@ export class SimBrowser {
   merges: Merges | undefined
   /** The last sealed copy that it has seen in the room's mailbox. */
   mailboxCopy: Uint8Array | undefined
+  readonly marks: SimMarks = new SimMarks()
   /** What `forgetRoom` has left (N8). */
   #tombstones: readonly Tombstone[] = []
   readonly #mergeReaders = new Set<() => void>()
@@ -141,6 +143,7 @@ export class SimBrowser {
     this.notes.stored.clear()
     this.textStorage.stored.clear()
     this.documents.stored.clear()
+    this.marks.stored.clear()
     this.variables = new MemoryVariables()
     this.roomId = null
     this.merges = this.mailboxCopy = undefined

@@ -48,6 +48,7 @@ export class SimMailbox {
         },
       },
       isOffline: () => this.#internet?.device(browser.id).line === 'offline',
+      marks: () => browser.marks.of(thread),
       outside: (work) => {
         this.#world.waitFor(work)
         return new Promise((resolve) => thread.post(0, 'has sealed or opened', () => resolve(work)))

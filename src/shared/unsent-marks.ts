@@ -1,0 +1,50 @@
+/** The stored marks of unsent work (X8). They are further keys in the database that has a browser's last sealed copy. */
+
+/** The object store of that database. */
+export const mailboxStore = 'copies'
+/** What the key of each mark begins with. */
+export const markPrefix = 'unsent:'
+/** This key says that all work from before the first mark has gone out. Release 0.11.0 has set no marks. */
+export const trackedKey = 'tracked'
+
+/** What a page stores while a server may lack its work. */
+export interface Mark {
+  /** The Yjs documents that it has edited. `keepsDeleted`: the document has `gc: false`. */
+  readonly documents: readonly (readonly [name: string, keepsDeleted: boolean])[]
+  /** The peer whose log has its writes, and the history of that log. */
+  readonly peerId: string
+  readonly history: string | undefined
+}
+
+export interface StoredMarks {
+  readonly isTracked: boolean
+  /** `isOrphan`: its page has ended, or is suspended. */
+  readonly marks: readonly { readonly key: string; readonly mark: Mark; readonly isOrphan: boolean }[]
+}
+
+/** One page's access to the marks of its browser in one room. */
+export interface MarkStore {
+  /** Returns a new key. Its mark is an orphan after `release`, and after the page's end. */
+  claim(): string
+  release(): void
+  read(): Promise<StoredMarks>
+  /** Begins within the call, and resolves when all changes are on the disk. Null deletes a key. */
+  write(changes: readonly (readonly [key: string, value: Mark | true | null])[]): Promise<void>
+  /** Calls the listener when another page has written, and when a mark that `read` has shown becomes an orphan. */
+  watch(listener: () => void): void
+  close(): void
+}
+
+/** The options of `hasUnsentWork`. */
+export interface UnsentWorkOptions {
+  /** The secret of a private room. */
+  secret?: string | undefined
+}
+
+/** `hasUnsentWork` of the pages that `comity/testing` has installed. The last one stands in for the browser's page. */
+export const installed: ((name: string, options?: UnsentWorkOptions) => Promise<boolean>)[] = []
+
+/** `keys`: those of the object store. `hasRoom`: the browser has stored anything of the room. */
+export function isUnsent(keys: readonly unknown[], hasRoom: boolean): boolean {
+  return keys.some((key) => String(key).startsWith(markPrefix)) || (hasRoom && !keys.includes(trackedKey))
+}

@@ -1,0 +1,53 @@
+/** Stands for the database with a browser's marks of unsent work, and for the locks and the channel beside it (X8). */
+import { type Mark, type MarkStore, markPrefix, trackedKey } from '../../shared/unsent-marks.js'
+import type { Thread } from './thread.js'
+
+/** The time of a transaction, ms. A page that dies meanwhile has not stored its mark. It is ahead of a write's own. */
+const transactionTakes = 0
+
+export class SimMarks {
+  readonly stored: Map<string, Mark | true> = new Map()
+  readonly #living = new Set<string>()
+  readonly #watchers = new Map<MarkStore, () => void>()
+  #keys = 0
+
+  /** The marks as the page on this thread has them. */
+  of(thread: Thread): MarkStore {
+    let key = ''
+    const later = <T>(run: () => T): Promise<T> =>
+      new Promise((resolve) => thread.post(transactionTakes, 'stored mark', () => resolve(run())))
+    const tellOthers = (): void => {
+      for (const [other, tell] of this.#watchers) if (other !== store) tell()
+    }
+    const store: MarkStore = {
+      claim: () => {
+        key = markPrefix + ++this.#keys
+        this.#living.add(key)
+        return key
+      },
+      release: () => void (this.#living.delete(key) && this.stored.has(key) && tellOthers()),
+      read: () =>
+        later(() => ({
+          isTracked: this.stored.has(trackedKey),
+          marks: [...this.stored].flatMap(([key, mark]) =>
+            mark === true ? [] : { key, mark, isOrphan: !this.#living.has(key) },
+          ),
+        })),
+      write: (changes) =>
+        later(() => {
+          for (const [key, value] of changes) {
+            if (value) this.stored.set(key, value)
+            else this.stored.delete(key)
+          }
+          tellOthers()
+        }),
+      watch: (listener) => void this.#watchers.set(store, () => thread.post(1, 'marks changed', listener)),
+      close: () => {
+        this.#watchers.delete(store)
+        store.release()
+      },
+    }
+    thread.onDeath(store.close)
+    return store
+  }
+}

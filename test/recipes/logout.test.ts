@@ -1,0 +1,47 @@
+import { randomBytes } from 'node:crypto'
+import { expect, it, vi } from 'vitest'
+import { Doc } from 'yjs'
+import { observeSaving } from '../../src/mailbox/index.js'
+import { planTrip, TestStorage } from '../../src/mailbox/test-trip.js'
+import { doublesOf } from '../../src/testing/doubles.js'
+import { ComityProvider } from '../../src/yjs/index.js'
+import { blockOf, evaluate } from './harness.js'
+
+/** Ann is in a room with a mailbox, and answers the logout's question with `answer`. */
+async function annAtWork(storage: TestStorage | string, answer: boolean) {
+  const trip = await planTrip(storage)
+  const ann = await trip.enter('ann')
+  const confirm = vi.fn(() => answer)
+  const given = { room: ann.room, secret: trip.secret, forget: ann.page.forget, observeSaving, confirm }
+  const logOut = await evaluate<() => Promise<void>>(blockOf('docs/guide/backups.md', 'logOut'), given, 'logOut')
+  const isUnsent = () => trip.done(ann.page.hasUnsentWork('trip', { secret: trip.secret }))
+  return { ...trip, ann, confirm, isUnsent, logOut: () => trip.done(logOut()) }
+}
+
+it('logs out only after 1 MB has gone over a slow line', async () => {
+  const storage = new TestStorage()
+  const { ann, confirm, logOut, network, enter, until } = await annAtWork(storage, true)
+  await ann.saved()
+  storage.before = (call) =>
+    call === 'put' && new Promise<void>((resolve) => doublesOf(network).world.after(20_000, 'upload', resolve))
+  const { doc, loaded } = new ComityProvider(ann.room, 'photos', new Doc())
+  await loaded
+  doc.getMap().set('beach', new Uint8Array(randomBytes(1_000_000)))
+  await logOut()
+  ann.page.crash()
+  expect([confirm.mock.calls, ann.room.status]).toEqual([[], 'left'])
+  const ofBen = new ComityProvider((await enter('ben')).room, 'photos', new Doc())
+  await until(() => ofBen.synced)
+  expect(ofBen.doc.getMap<Uint8Array>().get('beach')?.length).toBe(1_000_000)
+})
+
+it.each([false, true])('asks a person who is offline, and deletes her work only if she agrees: %s', async (agrees) => {
+  const { ann, confirm, logOut, network, isUnsent, visit } = await annAtWork('/signal', agrees)
+  network.goOffline('ann')
+  await ann.set('city', 'Porto')
+  await logOut()
+  expect([confirm.mock.calls.length, await isUnsent()]).toEqual([1, !agrees])
+  network.goOnline('ann')
+  if (!agrees) await logOut()
+  expect(await visit('ben', ({ store }) => store())).toEqual(agrees ? {} : { city: 'Porto' })
+})
