@@ -54,8 +54,11 @@ export interface MailAnswers {
   'mail.witness': boolean
   /** True if this peer's history has written all those letters. Null while it may be about to end in a merge. */
   'mail.leads': boolean | null
-  /** True if the visit has to go on from a letter. With `mayFork` the host does that, unless a linked peer goes first. */
-  'mail.follow': boolean
+  /**
+   * True if the visit has to go on from a letter. With `mayFork` the host does that, unless a linked peer goes first.
+   * Null if a keeper has the room.
+   */
+  'mail.follow': boolean | null
   /** Null while a letter would not be whole. */
   'mail.mark': MailMark | null
   /** Null while this peer has no room, or is between two histories. `behind`: its history has to end for the leading letter. */

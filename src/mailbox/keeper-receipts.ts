@@ -112,19 +112,10 @@ export class KeeperReceipts {
     const asked = [...variables.clock].map(async ([author, number]) => {
       const dot: Dot = `${author}:${number}`
       if (!variables.isMine({ dot } as ShownVersion) || this.#savedUpdates.get(author) === number) return
-      await this.#untilKept(dot)
+      await untilKept(this.#peer, dot)
       this.#savedUpdates.set(author, number)
     })
     await Promise.all(asked)
-  }
-
-  async #untilKept(dot: Dot): Promise<void> {
-    const peer = this.#peer
-    const isKeeper = (id: string): boolean => peer.members.some((one) => one.peerId === id && isKeeperId(one.browserId))
-    let stop = (): unknown => null
-    await new Promise<void>((resolve, reject) => {
-      stop = peer.variables.savedByPeers.ask(dot, (savedBy) => savedBy.some(isKeeper) && resolve(), reject)
-    }).finally(() => stop())
   }
 
   async #askForDocument(name: string): Promise<void> {
@@ -138,4 +129,13 @@ export class KeeperReceipts {
     if (isKept) this.#onDisk.delete(name)
     else throw new ComityError('storage', `the room's keeper stores no Yjs documents, such as ${JSON.stringify(name)}`)
   }
+}
+
+/** Resolves when a keeper has saved that update of variables. Rejects if the room ends. */
+export async function untilKept(peer: EntryPeer, dot: Dot): Promise<void> {
+  const isKeeper = (id: string): boolean => peer.members.some((one) => one.peerId === id && isKeeperId(one.browserId))
+  let stop = (): unknown => null
+  await new Promise<void>((resolve, reject) => {
+    stop = peer.variables.savedByPeers.ask(dot, (savedBy) => savedBy.some(isKeeper) && resolve(), reject)
+  }).finally(() => stop())
 }

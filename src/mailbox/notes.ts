@@ -5,6 +5,8 @@ import type { Content, Note } from './seal.js'
 const noteLasts = 30 * 86_400_000
 /** The most notes in a box. One is enough to warn, and the copies need the other places. */
 const notesMax = 4
+/** Stands for the browser in the note of a hand-over (X12). No browser has this id. */
+export const forKeeper = 'keeper'
 
 /** The generation 0 never leads. A page of 0.11.0 cannot read the empty letter, and so never replaces the note. */
 export function contentOfNote(note: Note): Content {
@@ -23,7 +25,12 @@ export class Notes {
 
   /** Whether another browser has work that was too large for the box. */
   warn(browser: string): boolean {
-    return this.#all.some(([, note]) => note.browser !== browser && !this.#isOld(note))
+    return this.#all.some(([, note]) => note.browser !== browser && note.browser !== forKeeper && !this.#isOld(note))
+  }
+
+  /** Whether a hand-over to a keeper has begun, and has not ended. */
+  get awaitKeeper(): boolean {
+    return this.#all.some(([, note]) => note.browser === forKeeper)
   }
 
   /** Whether that browser's note would add something, and has room. */

@@ -45,6 +45,8 @@ export interface OpeningEvents {
   answered(): void
   /** As in `Witness`. */
   isCutOff(): boolean
+  /** The visit goes on from the box, beside a keeper that lacks the room. Never rejects. */
+  handsOver(): Promise<void>
 }
 
 export class Opening implements VisitStart {
@@ -59,6 +61,8 @@ export class Opening implements VisitStart {
   /** Null once the room has been ready in this visit. */
   #start: Start | null = null
   #linked: readonly string[] = []
+  /** A server has shown this page a keeper, and has known of none that has the room. */
+  #hasSeenNewKeeper = false
   /** Since when signaling answers a page that is not ready, ms of monotonic time. It outlasts a second start of the worker. */
   #triesSince: number | null = null
   #lookedAt: Instant | undefined
@@ -120,11 +124,12 @@ export class Opening implements VisitStart {
     const start = this.#start
     const { dialing, obstacle, isUnsure } = surroundings
     const isPassed = start?.read.isPassed && !isUnsure && start.read.view === this.#viewOf(start, surroundings)
-    if (!start || isPassed || knowsKeeper(surroundings)) {
+    const isKept = this.#isKept(surroundings)
+    if (!start || isPassed || isKept) {
       const { refusal, loss, error } = this.#reader
       const message = why.reason === 'no-member' && !why.message && (refusal ?? loss ?? error)?.message
       if (message && !this.hasRoom) return { ...why, message }
-      return this.#goingOn.review(why, surroundings, wait)
+      return this.#goingOn.review(why, isKept ? surroundings : { ...surroundings, isKept, keepers: [] }, wait)
     }
     if (dialing.length > 0 && start.read.isDone) return { reason: 'unreachable', missing: dialing, ...obstacle }
     if (start.probeAt > 0 && why.reason !== 'loading') return why
@@ -156,8 +161,8 @@ export class Opening implements VisitStart {
     const surroundings = this.#parts.surroundings()
     const facts = this.#factsOf(start, surroundings)
     // A page that signaling shows may have the room, and must not wait for the box.
-    const hasTried = start.read.isDone && (facts.failedAt === null || surroundings.shown.length > 0)
-    if (this.#box.listed !== null || hasTried || facts.isOffline || facts.knowsKeeper) this.#answerFounders()
+    const hasTried = start.read.isDone && (facts.failedAt === null || showsPages(surroundings))
+    if (this.#box.listed !== null || hasTried || facts.isOffline || facts.isKept) this.#answerFounders()
     const step = this.#goingOn.decide(visitRules, facts)
     if (step === 'pass') this.#pass(start.read)
     else if (step === 'read') start.read = this.#read(this.#viewOf(start, surroundings))
@@ -179,16 +184,25 @@ export class Opening implements VisitStart {
     const hasAll = answer === 'server' && view !== '' && shown.every((peerId) => this.#linked.includes(peerId))
     return {
       ...{ now, since, isLate, isUnsure, hasAll },
-      knowsKeeper: knowsKeeper(surroundings),
+      isKept: this.#isKept(surroundings),
       isAnswered: Boolean(answer),
       isOffline: !answer && (isLate || this.#events.isCutOff()) && this.#box.listed === null,
       failedAt: read.isDone && this.#mayRecover ? this.#reader.readAt : null,
       isReadStale: view !== read.view,
       isReadTrusted: read.view !== '',
       isBusy: !read.isDone || start.isActing || !this.#parts.peer.connection.status || now < start.probeAt,
-      isLast: hasAll && shown.length === 0 && !this.#reader.error,
+      isLast: hasAll && !showsPages(surroundings) && !this.#reader.error,
       hasOnlyLog: false,
     }
+  }
+
+  /** Whether a keeper has the room, as far as the page can tell. The worker also asks a linked keeper (X12). */
+  #isKept(surroundings: Surroundings): boolean {
+    const { answer, isKept, keepers = [] } = surroundings
+    // A keeper in another process registers the room as soon as it has met a browser's stale history.
+    this.#hasSeenNewKeeper ||= answer === 'server' && !isKept && keepers.length > 0
+    const isNew = this.#hasSeenNewKeeper && keepers.length > 0
+    return knowsKeeper(isNew ? { ...surroundings, isKept: false, keepers: [] } : surroundings)
   }
 
   /** Whether the last read has failed, and it is too early to go on without the box. */
@@ -204,11 +218,13 @@ export class Opening implements VisitStart {
     const { read } = start
     const isValid = (): boolean =>
       start === this.#start && read === start.read && read.view === this.#viewOf(start, surroundings())
-    const follow = (mayFork: boolean): Promise<boolean> =>
+    const follow = (mayFork: boolean): Promise<boolean | null> =>
       peer.connection.call({ type: 'mail.follow', consistency: 'local', mayFork })
     await this.#reader.take()
     const hasCopies = this.#box.sound.length > 0 || this.#box.lost !== undefined
-    const isBehind = hasCopies && (await follow(false))
+    const follows = hasCopies ? await follow(false) : null
+    const isBehind = Boolean(follows)
+    if (follows !== null && surroundings().keepers?.length) await this.#events.handsOver()
     if (!isValid()) return
     this.hasRoom ||= hasCopies
     const hasOnlyLog = !start.hasForked && this.hasRoom && !peer.hasOtherLogs
@@ -264,4 +280,8 @@ export class Opening implements VisitStart {
   get #now(): number {
     return this.#parts.peer.connection.clock.now().monotonic
   }
+}
+
+function showsPages({ shown, keepers = [] }: Surroundings): boolean {
+  return shown.length > keepers.length
 }

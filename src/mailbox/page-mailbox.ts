@@ -10,6 +10,7 @@ import { CatchUp } from './catch-up.js'
 import { MailedDocuments } from './documents.js'
 import { MailboxError } from './error.js'
 import { groundOf, marksOf } from './ground.js'
+import { HandOver } from './hand-over.js'
 import { Opening } from './opening.js'
 import { type MailboxOptions, type MailboxSettings, settingsOf } from './options.js'
 import { Outage } from './outage.js'
@@ -38,6 +39,7 @@ export class PageMailbox implements OpenMailbox {
   readonly #reader: Reader
   readonly #sender: Sender
   readonly #witness: Witness | undefined
+  readonly #handOver: HandOver
   readonly #flushes = new Set<() => void>()
   /** The causes that the console has heard of. */
   readonly #warned = new Set<string>()
@@ -68,7 +70,9 @@ export class PageMailbox implements OpenMailbox {
     )
     this.#reader = new Reader(parts, this.#box, this.#documents, this.#wake)
     this.#sender = new Sender(parts, this.#box, this.#reader, this.#documents, this.#wake)
+    this.#handOver = new HandOver(peer, this.#box, this.#reader, this.#documents)
     this.start = new Opening(parts, this.#box, this.#reader, {
+      handsOver: () => this.#handOver.begin(),
       isCutOff: () => Boolean(this.#witness?.isCutOff),
       begun: (hasSlept) => {
         this.#visits += 1
@@ -213,6 +217,8 @@ export class PageMailbox implements OpenMailbox {
   async #step(): Promise<number> {
     const { connection } = this.#parts.peer
     const [reader, { visit }] = [this.#reader, this.#reader]
+    if (this.#isJoining) reader.showDocuments()
+    else if (this.#isUnused) await this.#handOver.step()
     if (this.#isJoining || this.#isUnused) return Number.POSITIVE_INFINITY
     if (this.#now < this.#retryAt) return this.#retryAt
     // X10: a draft neither carries a copy nor becomes one. The next visit reads first.
@@ -270,7 +276,10 @@ export class PageMailbox implements OpenMailbox {
     const next = this.#describe()
     const { error } = next
     const cause = error && ((error as MailboxError).reason ?? error.code)
-    if (error && cause && !this.#warned.has(cause)) {
+    // A room with a keeper needs no mailbox. A page cannot tell that before signaling's answer, or after its end.
+    const mayBeKept = peer.connection.ended || (this.#isJoining && !this.#parts.surroundings().answer)
+    const isSilent = cause === 'no-mailbox' && mayBeKept
+    if (error && cause && !isSilent && !this.#warned.has(cause)) {
       this.#warned.add(cause)
       peer.warn(`has trouble with its mailbox (${cause}): ${error.message}`)
     }

@@ -74,8 +74,7 @@ export class Reader {
     const { visit } = this
     const end = (error?: ComityError): void => {
       if (!error && visit.stage === 'begun') visit.stage = 'listed'
-      // A document belongs to no history, so it does not wait for signaling and for the list that counts.
-      if (!error && !knowsKeeper(this.#parts.surroundings())) this.#takeDocuments()
+      if (!error) this.showDocuments()
       if (reading === this.reading) this.error = error
       this.readAt = this.#parts.peer.connection.clock.now().monotonic
       this.#judge()
@@ -104,6 +103,15 @@ export class Reader {
     }
     if (visit.stage === 'listed') visit.stage = 'taken'
     this.#judge()
+  }
+
+  /**
+   * A document belongs to no history, so it does not wait for the list that counts. But the box of a kept room may be
+   * months old, and only signaling or the browser's own log tells of a keeper (X12).
+   */
+  showDocuments(): void {
+    const [surroundings, { members }] = [this.#parts.surroundings(), this.#parts.peer]
+    if ((surroundings.answer || members.length > 0) && !knowsKeeper(surroundings)) this.#takeDocuments()
   }
 
   #takeDocuments(): void {

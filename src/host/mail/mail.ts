@@ -15,6 +15,7 @@ import { encodeMessage } from '../../replica/message.js'
 import { firstOutline } from '../../replica/ranges.js'
 import { emptyReplica, hasSeen } from '../../replica/replica.js'
 import { decode, encode } from '../../shared/codec.js'
+import { isKeeperId } from '../../shared/keeper.js'
 import { isCopyId } from '../../shared/reducer-copy.js'
 import type { Lineage } from '../../storage/storage.js'
 import { savedStateOf } from '../carry/ended-store.js'
@@ -185,7 +186,15 @@ export class Mail {
     const { machine, histories } = this.#parts
     const [[first], { lineage }] = [this.#heads, histories.history]
     const isRival = first && lineage && this.#placeOf(first) === 0 && !sameLineage(first.lineage, lineage)
-    return isRival && lacksWork(machine, first.machine) && !this.#fits(first, machine) ? first : undefined
+    const ends = isRival && !this.#isKept && lacksWork(machine, first.machine) && !this.#fits(first, machine)
+    return ends ? first : undefined
+  }
+
+  /** Whether a keeper has the room. The box may then be months old, so no history ends for it (X12). */
+  get #isKept(): boolean {
+    const { peers, machine } = this.#parts.context
+    const linked = [...peers.all(), ...peers.strangers()].filter(({ joined }) => joined)
+    return [...linked, ...machine.sessions.values()].some(({ browserId }) => isKeeperId(browserId))
   }
 
   #fits(letter: Taken, machine: MachineState): boolean {
@@ -260,12 +269,15 @@ export class Mail {
     }
   }
 
-  #follow(mayFork: boolean): boolean {
+  #follow(mayFork: boolean): boolean | null {
+    if (this.#isKept) return null
     const { context, options, histories, pageSide } = this.#parts
     const { raft, peers, self, now, lookout } = context
     const { history, historyActions, inherited } = histories
     const [best] = this.#heads
-    const pages = peers.all().filter(({ peerId, resident }) => !resident && peers.isReachable(peerId))
+    const pages = peers
+      .all()
+      .filter((one) => !one.resident && !isKeeperId(one.browserId) && peers.isReachable(one.peerId))
     // In company `serve` decides. Pages that wake together have all heard a leader, but before their sleep.
     const isLed = raft.lastIndex === 0 || (raft.leader !== null && !lookout?.isLooking)
     if (!best || (isLed && pages.some(({ joined }) => joined))) return false

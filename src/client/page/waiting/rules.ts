@@ -80,7 +80,8 @@ const readAgainAfter = 500
 export interface VisitFacts {
   readonly now: number
   readonly since: number
-  readonly knowsKeeper: boolean
+  /** A keeper is a member, or signaling knows one that has the room. An empty keeper does not count (X12). */
+  readonly isKept: boolean
   readonly isAnswered: boolean
   /** Signaling has had `answerWithin`, or if it has answered, the peers that it shows. */
   readonly isLate: boolean
@@ -100,7 +101,7 @@ export interface VisitFacts {
   readonly isBusy: boolean
   /** Whether the visit has to go on from the leading copy. Undefined until the worker has compared. */
   readonly isBehind?: boolean
-  /** The box was read after a server had shown no peer. */
+  /** The box was read after a server had shown no other page. */
   readonly isLast: boolean
   /** This browser has the room in one log, and the page has not asked for a fork in this visit. */
   readonly hasOnlyLog: boolean
@@ -110,7 +111,7 @@ export interface VisitFacts {
 export type VisitStep = 'read' | 'compare' | 'pass' | 'fork' | 'fork-copy'
 
 export const visitRules: readonly Rule<VisitFacts, VisitStep>[] = [
-  { name: 'keeper', when: (f) => f.knowsKeeper, step: 'pass' },
+  { name: 'keeper', when: (f) => f.isKept, step: 'pass' },
   { name: 'offline', when: (f) => f.isOffline, step: 'pass' },
   { name: 'box-fails', when: (f) => f.isAnswered && f.now >= (f.failedAt ?? Infinity) + readAgainAfter, step: 'read' },
   { name: 'box-has-failed', when: (f) => f.isAnswered && f.failedAt !== null, step: 'wait' },
