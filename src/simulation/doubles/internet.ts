@@ -5,7 +5,7 @@ import type { Prng } from './prng.js'
 import type { SimSocket } from './socket.js'
 import type { Planned, World } from './world.js'
 
-/** `behind-dead-proxy`: the server runs on, so it knows of no outage. */
+/** `behind-dead-proxy`: the server runs on, and sees only that its sockets break. */
 export type ServerState = 'up' | 'stopped' | 'behind-dead-proxy'
 
 /** A socket as the server has it. It outlives a page that has gone without a word. */
@@ -18,6 +18,8 @@ export interface ServerSeat {
 
 /** As in `signaling/rooms/attendance.ts`, which needs Node. */
 const dialAgainMs = backOffMaxMs + dialMs
+/** As in `signaling/server/outages.ts`: so many sockets that break together are an outage, for at most so many ms. */
+const outage = { sockets: 2, lastsAtMost: 3_600_000 } as const
 /** The server's time between two pings, ms. It cuts a socket that has not answered the last one. */
 const serverPingMs = 20_000
 /** A link on a silent line is given up after this long, ms. ICE reports `failed` about then. */
@@ -46,6 +48,8 @@ export class SimInternet {
   /** The sockets of the server's previous run whose browsers have yet to dial again, until `#sureAt` (X2). */
   #awaited: readonly SimSocket[] = []
   #sureAt = 0
+  /** The sockets that a dead proxy has cut together, until the first page reaches the server again. */
+  #cutOff: { readonly sockets: readonly SimSocket[]; readonly at: number } | null = null
 
   constructor(world: World, latency: number) {
     this.world = world
@@ -92,6 +96,8 @@ export class SimInternet {
     const { now } = this.world
     if (state === this.#server) return
     this.#change(() => {
+      if (state === 'behind-dead-proxy' && this.seats.size >= outage.sockets)
+        this.#cutOff = { sockets: [...this.seats].map(({ socket }) => socket), at: now }
       for (const seat of this.seats) this.leave(seat, false)
       if (state === 'stopped') {
         const broken = this.#broken.filter(({ at }) => now - at < dialAgainMs).map(({ socket }) => socket)
@@ -108,6 +114,7 @@ export class SimInternet {
     for (const old of this.seats) if (isOfRoom(old.socket) && old.socket.peerId === socket.peerId) this.leave(old, true)
     const seat: ServerSeat = { socket, isAbandoned: false, timeOut: null }
     this.seats.add(seat)
+    this.#endOutage()
     this.#awaited = this.#awaited.filter((other) => !isOfBrowser(other))
     this.#broken = this.#broken.filter((other) => !isOfBrowser(other.socket))
     return { seat, unsureMs: this.#awaited.some(isOfRoom) ? Math.max(0, this.#sureAt - this.world.now) : 0 }
@@ -118,6 +125,15 @@ export class SimInternet {
     if (!this.seats.delete(seat)) return
     if (!isGoodbye) this.#broken.push({ socket: seat.socket, at: this.world.now })
     if (!seat.isAbandoned && seat.socket.device.isConnected) seat.socket.closedByServer(seat)
+  }
+
+  /** A page has reached the server, so the others' time to dial again begins (X2). */
+  #endOutage(): void {
+    const [cutOff, { now }] = [this.#cutOff, this.world]
+    this.#cutOff = null
+    if (!cutOff || now - cutOff.at >= outage.lastsAtMost) return
+    this.#awaited = [...(now < this.#sureAt ? this.#awaited : []), ...cutOff.sockets]
+    this.#sureAt = now + dialAgainMs
   }
 
   #change(apply: () => void): void {

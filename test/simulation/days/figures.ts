@@ -13,6 +13,8 @@ export interface Figures {
   readonly longWaits: number
   /** By the kind of call, its longest such wait, ms. */
   readonly longestWaits: Readonly<Record<string, number>>
+  /** The longest part of such a wait in which the room was `no-quorum`, ms. */
+  readonly longestForMajority: number
   /** By the kind of call and the error's code. */
   readonly rejected: Readonly<Record<string, number>>
 }
@@ -22,13 +24,24 @@ const longWait = 8_000
 
 /** Counts the calls of one day. */
 export class CallFigures {
-  readonly counts = { longWaits: 0, longestWaits: {} as Record<string, number>, rejected: {} as Record<string, number> }
+  readonly counts = {
+    longWaits: 0,
+    longestForMajority: 0,
+    longestWaits: {} as Record<string, number>,
+    rejected: {} as Record<string, number>,
+  }
 
-  /** A call's wait has grown from `before` to `ms`. */
-  waited(before: number, ms: number, kind: string): void {
+  /** A call's wait has grown from `before` to `ms`. Returns whether it has just become a long one. */
+  waited(before: number, ms: number, kind: string): boolean {
     const { counts } = this
     counts.longestWaits[kind] = Math.max(counts.longestWaits[kind] ?? 0, ms)
-    if (before <= longWait && ms > longWait) counts.longWaits += 1
+    const isNewlyLong = before <= longWait && ms > longWait
+    if (isNewlyLong) counts.longWaits += 1
+    return isNewlyLong
+  }
+
+  lackedMajority(ms: number): void {
+    this.counts.longestForMajority = Math.max(this.counts.longestForMajority, ms)
   }
 
   rejected(cause: string): void {
@@ -52,6 +65,7 @@ export function describeFigures(all: readonly Figures[]): string {
   return [
     `${sum((one) => one.days)} days: ${sum((one) => one.done)} calls done, ${sum((one) => one.saved)} saved, ${sum((one) => one.excused)} excused by a failing box`,
     `waits while online: ${sum((one) => one.longWaits)} over ${longWait / 1_000} s; the longest: ${waits.map(([kind, ms]) => `${kind} ${ms / 1_000} s`).join(', ')}`,
+    `the longest wait for a majority while online: ${Math.max(...all.map((one) => one.longestForMajority)) / 1_000} s`,
     `double wins: ${sum((one) => one.doubleWinsOfSaved)} of saved work, ${sum((one) => one.doubleWinsOfUnsaved)} of unsaved work`,
     `rejected calls: ${rejected.reduce((total, [, n]) => total + n, 0)}${rejected.map(([cause, n]) => `; ${n} ${cause}`).join('')}`,
   ].join('\n')

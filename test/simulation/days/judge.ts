@@ -46,7 +46,7 @@ export class Witness {
 export interface JudgeOptions {
   now(): number
   tell(line: string, work?: Work): void
-  /** Also convicts for a write that is lost after `local`, and for a person's own key that is listed (X10). */
+  /** Also convicts for a write that is lost after `local`, for a person's own key that is listed, and for a win of what was saved while its call waited (X10). */
   readonly drafts: boolean
 }
 
@@ -89,7 +89,10 @@ export class Judge {
     page.unconfirmed.add(work)
     if (!isWin(work)) return
     const rivals = this.#rivalsOf(work)
-    const beaten = this.#savedBefore(work).find((one) => rivals.includes(one) || isBelow(work, one))
+    const meanwhile = this.#options.drafts ? this.#savedBefore({ ...work, begunAt: work.doneAt - lag.view }) : []
+    const beaten =
+      this.#savedBefore(work).find((one) => rivals.includes(one) || isBelow(work, one)) ??
+      meanwhile.find((one) => rivals.includes(one))
     if (beaten) this.doubleWins.saved += 1
     else if (rivals.length > 0) this.doubleWins.unsaved += 1
     if (beaten && couldKnow && !beaten.isExcused)

@@ -38,6 +38,8 @@ export class Tab {
   /** When the page was last shown again, until it has had the time to read. True ms. */
   #shownAt: number | null = null
   #hasCounted = false
+  /** For how long a call has waited online in a room without a majority, ms. */
+  #lacksMajorityFor = 0
 
   /** `opensAll`: the page shows the game and all documents. Others pass on what they never open. */
   constructor(town: Town, person: Person, name: string, opensAll: boolean) {
@@ -99,7 +101,7 @@ export class Tab {
         const isDone = await calls[kind](this.#appOf(room), work)
         const took = ((world.now - work.begunAt) / 1_000).toFixed(1)
         this.#town.tell(`${this.name} ${isDone ? 'has done' : 'is refused'} ${describe(work)} after ${took} s`, work)
-        if (isDone) judge.done(this.#witness, work, couldKnow && person.knowsFrom <= work.begunAt)
+        if (isDone) judge.done(this.#witness, work, couldKnow && this.#town.knowsAt(person, work.begunAt))
       })
       .catch((error) => this.#rejected(kind, error, work))
       .finally(() => this.#waits.delete(work))
@@ -151,8 +153,15 @@ export class Tab {
     const isOnline = this.#town.isOnline(this.person)
     for (const [work, waited] of this.#waits) {
       this.#waits.set(work, isOnline ? waited + lookEvery : 0)
-      if (isOnline) figures.waited(waited, waited + lookEvery, work.kind)
+      if (isOnline && figures.waited(waited, waited + lookEvery, work.kind))
+        this.#town.tell(
+          `${this.name} has waited long for ${work.id} (${work.kind}), and is ${this.#room?.status}`,
+          work,
+        )
     }
+    const lacksMajority = isOnline && this.isBusy && this.#room?.status === 'no-quorum'
+    this.#lacksMajorityFor = lacksMajority ? this.#lacksMajorityFor + lookEvery : 0
+    figures.lackedMajority(this.#lacksMajorityFor)
     if (this.#shownAt !== null && (!isOnline || this.#town.doesBoxFail)) this.#shownAt = null
     if (this.#shownAt !== null && world.now > this.#shownAt + readWithin) {
       this.#witness.dueFrom = this.#shownAt

@@ -52,12 +52,17 @@ export class Town {
   readonly people: readonly Person[]
   readonly joinOptions: TownOptions['joinOptions']
   readonly savingOf: TownOptions['savingOf']
+  /** X10: a page that is cut off or has slept decides nothing, so only a box that fails for long excuses its win. */
+  readonly #isStrict: boolean
   /** The last outage. `until` is true ms. */
   #outage: { readonly kind: Outage; readonly until: number } = { kind: 'stopped', until: Number.NEGATIVE_INFINITY }
+  /** All pages have read the box since its last long failure, from this time on. */
+  #boxReadFrom = 0
 
   constructor(world: World, { names, drafts, joinOptions, savingOf }: TownOptions) {
     const prng = world.prng.fork('town')
     this.world = world
+    this.#isStrict = drafts
     this.joinOptions = joinOptions
     this.savingOf = savingOf
     this.story = new Story(world)
@@ -100,7 +105,12 @@ export class Town {
   }
 
   couldKnow(person: Person): boolean {
-    return this.isOnline(person) && this.world.now >= person.knowsFrom
+    return (this.#isStrict || this.isOnline(person)) && this.knowsAt(person, this.world.now)
+  }
+
+  /** Whether nothing that has happened so far excuses a win of hers that began at that time. */
+  knowsAt(person: Person, time: number): boolean {
+    return time >= (this.#isStrict ? this.#boxReadFrom : person.knowsFrom)
   }
 
   open(person: Person, opensAll = false): Tab {
@@ -173,6 +183,7 @@ export class Town {
       this.tell(isOn ? `an outage of ${ms / 1_000} s begins: ${kind}` : 'the outage ends')
     }
     this.#outage = { kind, until }
+    if (kind === 'failing box' && ms >= boxAwaitedFor - readBeforeMerge) this.#boxReadFrom = until + foundWithin
     set(true)
     this.world.after(ms, 'outage ends', () => set(false))
     for (const person of this.people) this.#disturb(person, until)
