@@ -8,8 +8,11 @@ import { reducerPrefixOf } from '../shared/reducer-copy.js'
 const message =
   'this page reaches no signaling server, so it waits with locks, counters, comparisons and other decisions'
 
-/** `draft`: decisions wait. `shut`: all commands wait, since the draft is about to end and would leave their outcome unknown. */
-export type GateState = 'open' | 'draft' | 'shut'
+/**
+ * `draft`: decisions wait. `shut`: all commands wait, since the draft is about to end and would leave their outcome unknown.
+ * `waking`: they wait for the same reason, until the host has said whether a sleep begins a visit.
+ */
+export type GateState = 'open' | 'waking' | 'draft' | 'shut'
 
 export interface GateOwner {
   /** Calls `show`. The calls of a visit go on before the page's listeners hear that it is ready. */
@@ -47,7 +50,7 @@ export class DraftGate implements Gate {
   }
 
   get isClosed(): boolean {
-    return this.#state !== 'open'
+    return this.#state === 'draft' || this.#state === 'shut'
   }
 
   /** True while a read of the app waits for a majority. */
@@ -97,7 +100,11 @@ export class DraftGate implements Gate {
     const isRead = 'consistency' in call && call.consistency !== 'local' && call !== this.#roundTrip
     if (!isRead && call.type !== 'write') return post()
     return new Promise((resolve) => {
-      const retry = (): void => resolve(this.#peer.connection.calls.send(call, post))
+      const { connection } = this.#peer
+      // S2: a holder's write is refused if the hold ends while the write waits here.
+      const { holds } = connection
+      const retry = (): void =>
+        resolve(holds ? (connection.call(call, holds) as Promise<T>) : connection.calls.send(call, post))
       if (call.type === 'write') {
         if (!this.holds(call.command, retry)) resolve(this.#write(call, post))
       } else if (call.type === 'view' && this.#isBehind([call.name])) this.#hold([], retry)
@@ -154,6 +161,8 @@ export class DraftGate implements Gate {
   }
 
   #mustWait(command: AnyCommand): boolean {
+    // A holder's calls go to the host before its release, as in a visit.
+    if (this.#state === 'waking') return !this.#peer.connection.isHolding
     if (this.#state !== 'draft') return this.isClosed
     return !this.#isDrafted(command) || this.#isBehind(namesOf(command))
   }

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import type { Waiting } from '../client/page/waiting/waiting.js'
 import { editKey } from '../client/store/edit.js'
+import { serveGuests } from '../guests/index.js'
 import { observeSaving } from './index.js'
 import { planWitnessedTrip } from './test-trip.js'
 
@@ -11,7 +13,7 @@ const takeSeat = ({ room }: Person) => room.store.compareAndSet('seat', { revisi
 const isLocal = ({ room }: Person) => observeSaving(room).current.state === 'local'
 
 /** Ann's browser has the room, and has `how` lost its network. `ann` is her open page. */
-async function afterLoss(how: string, line: 'offline' | 'silent') {
+async function afterLoss(how: string, line: 'up' | 'offline' | 'silent') {
   const trip = await planWitnessedTrip()
   const { enter, open, doubles, network, until } = trip
   const reasons: Waiting[] = []
@@ -28,7 +30,7 @@ async function afterLoss(how: string, line: 'offline' | 'silent') {
   return { ...trip, ann, ben, reasons }
 }
 
-const losses = [
+const allLosses = [
   ['opens the app, and has left last', 'offline'],
   ['opens the app, and has left not last', 'offline'],
   ['opens the app, and has left not last', 'silent'],
@@ -38,9 +40,11 @@ const losses = [
   ['leads', 'silent'],
   ['follows', 'silent'],
 ] as const
+/** Without `isThorough`, each loss runs in one of the two stories. */
+const lossesOf = (story: number) => allLosses.filter((_, i) => isThorough || (i + (i >> 2)) % 2 === story)
 
 describe('[X10] a page that is cut off writes a draft', () => {
-  it.each(losses)('she %s, her line is %s, and all that was local outlives her tab', async (how, line) => {
+  it.each(lossesOf(0))('she %s, her line is %s, and all that was local outlives her tab', async (how, line) => {
     const { ann, ben, enter, doubles, done, until } = await afterLoss(how, line)
     const { store } = ann.room
     const from = doubles.world.now
@@ -62,7 +66,7 @@ describe('[X10] a page that is cut off writes a draft', () => {
     expect([await next.store(), await other.store(), next.room.unmerged.current]).toEqual([all, all, []])
   })
 
-  it.each(losses)(
+  it.each(lossesOf(1))(
     'she %s, her line is %s, and her call for a seat waits, says why, and answers false',
     async (how, line) => {
       const { ann, ben, reasons, enter, doubles, network, done } = await afterLoss(how, line)
@@ -101,6 +105,92 @@ describe('[X10] a page that is cut off writes a draft', () => {
     await done(room.recover({ acceptDataLoss: true }))
     expect([await done(waiting), await done(room.counter('n').add(1)), lock.state]).toEqual([true, 1, 'held'])
   })
+
+  it("[S2] a holder's waiting write does not outlive its lock", async () => {
+    const { ann, visit, network, done } = await afterLoss('is alone', 'up')
+    await done(ann.room.locks.acquire('plan'))
+    await ann.saved()
+    network.goOffline('ann')
+    // The second write waits behind the decision on its key.
+    const calls = Promise.allSettled([takeSeat(ann), ann.room.store.set('seat', 'under her lock')])
+    await visit('ben', ({ room }) => done(room.locks.request('plan', () => room.store.set('seat', 'under his lock'))))
+    network.goOnline('ann')
+    const [, write] = await done(calls)
+    expect([write.status, await ann.store()]).toMatchObject(['rejected', { seat: 'under his lock' }])
+  })
+
+  it.each(['up', 'offline'] as const)(
+    'she asks for a seat as she wakes, her line is %s, and she gets false',
+    async (line) => {
+      const { ann, visit, doubles, network, done } = await afterLoss('is alone', 'up')
+      await ann.saved()
+      doubles.setAsleep('ann', true)
+      await visit('ben', (ben) => done(takeSeat(ben)))
+      await network.advance(60_000)
+      doubles.setLine('ann', line)
+      doubles.setAsleep('ann', false)
+      const calls = Promise.all([takeSeat(ann), ann.room.store.set('note', 1)])
+      await network.advance(2_000)
+      doubles.setLine('ann', 'up')
+      expect([(await done(calls))[0], await ann.store()]).toMatchObject([false, { seat: 'ben', note: 1 }])
+    },
+  )
+
+  it('a draft that ends for the copy waits only once for a sleeper whom the server still shows', async () => {
+    const { ann, ben, enter, doubles, done } = await afterLoss('opens the app, and has left not last', 'offline')
+    await ann.set('note', 1)
+    await done((ben as Person).room.counter('n').add(1))
+    await ben?.saved()
+    await ann.crash()
+    doubles.setAsleep('ben', true)
+    doubles.setLine('ann', 'up')
+    const next = await enter('ann')
+    expect(await next.store()).toMatchObject({ note: 1 })
+    expect(next.took).toBeLessThan(7_000)
+  })
+
+  it('a decision that is aborted while it waits never takes effect', async () => {
+    const { ann, network, done } = await afterLoss('is alone', 'offline')
+    await ann.set('note', 1)
+    const stop = new AbortController()
+    const { signal } = stop
+    const calls = Promise.allSettled([
+      ann.room.locks.acquire('plan', { timeout: 500 }),
+      ann.room.locks.acquire('till', { signal }),
+    ])
+    await network.advance(1_000)
+    stop.abort()
+    expect(await done(calls)).toMatchObject([{ status: 'rejected' }, { status: 'rejected' }])
+    network.goOnline('ann')
+    expect(await done(ann.room.counter('n').add(1))).toBe(1)
+    expect((await done(ann.room.locks.query())).held).toEqual([])
+  })
+
+  it.each(isThorough ? ['leads', 'follows'] : ['leads'])(
+    'she %s and has a guest, who follows her into one room',
+    async (how) => {
+      const { enter, network, done, until } = await planWitnessedTrip()
+      const first = await enter(how === 'leads' ? 'ann' : 'ben')
+      const second = await enter(how === 'leads' ? 'ben' : 'ann')
+      const [ann, ben] = how === 'leads' ? [first, second] : [second, first]
+      await until(() => ann.room.members.current.every(({ role }) => role === 'voter'))
+      // The door reports that signaling is gone.
+      const guests = serveGuests(ann.room, { onError() {} })
+      const ticket = await done(guests.invite())
+      await done(network.page('gus').visit(ticket))
+      network.goOffline('ann')
+      await ann.set('ann', 1)
+      await ben.set('ben', 1)
+      await ben.saved()
+      network.goOnline('ann')
+      await until(() => [ann, ben].every(({ room }) => room.members.current.length === 2 && room.status === 'ready'))
+      await ann.saved()
+      expect(await done(ann.room.counter('n').add(1))).toBe(1)
+      await until(() => guests.online.current.length === 1)
+      for (const one of [ann, ben]) expect(await one.store()).toMatchObject({ ann: 1, ben: 1 })
+      expect([ann.room.unmerged.current, ben.room.unmerged.current]).toEqual([[], []])
+    },
+  )
 
   it('a new list opens offline, and is saved later', async () => {
     const { enter, visit, network } = await planWitnessedTrip()

@@ -47,6 +47,7 @@ export interface OpeningEvents {
   isCutOff(): boolean
   /** The visit goes on from the box, beside a keeper that lacks the room. Never rejects. */
   handsOver(): Promise<void>
+  readonly hasWitness: boolean
 }
 
 export class Opening implements VisitStart {
@@ -65,6 +66,8 @@ export class Opening implements VisitStart {
   #hasSeenNewKeeper = false
   /** Since when signaling answers a page that is not ready, ms of monotonic time. It outlasts a second start of the worker. */
   #triesSince: number | null = null
+  /** With a witness: the shown peers that were silent when this visit went on from a copy. It outlasts that start too. */
+  #silent: readonly string[] = []
   #lookedAt: Instant | undefined
   #timer: Timer | undefined
 
@@ -99,7 +102,7 @@ export class Opening implements VisitStart {
     this.#reader.visit = new VisitRecord()
     this.#box.listed = null
     this.#linked = []
-    if (hasSlept) this.#triesSince = null
+    if (hasSlept) this.#forgetTries()
     this.#start = {
       since,
       trustedFrom,
@@ -151,7 +154,7 @@ export class Opening implements VisitStart {
     if (!connection.keepsCalls || suspended) this.#start = null
     const start = this.#start
     if (!start) {
-      this.#triesSince = null
+      this.#forgetTries()
       this.#timer?.cancel()
       this.#answerFounders()
       return
@@ -180,7 +183,8 @@ export class Opening implements VisitStart {
     const [now, { read, since }, view] = [this.#now, start, this.#viewOf(start, surroundings)]
     start.answeredAt = answer ? (start.answeredAt ?? now) : null
     this.#triesSince ??= start.answeredAt
-    const isLate = now >= (start.answeredAt ?? since) + answerWithin
+    const hasWaited = shown.length > 0 && shown.every((peerId) => this.#silent.includes(peerId))
+    const isLate = hasWaited || now >= (start.answeredAt ?? since) + answerWithin
     const hasAll = answer === 'server' && view !== '' && shown.every((peerId) => this.#linked.includes(peerId))
     return {
       ...{ now, since, isLate, isUnsure, hasAll },
@@ -238,8 +242,14 @@ export class Opening implements VisitStart {
     else if (await links()?.reasonAgainstFork()) start.probeAt = this.#now + probeEvery
     else if (isValid()) {
       start.hasForked = true
+      if (this.#events.hasWitness) this.#silent = surroundings().shown.filter((id) => !this.#linked.includes(id))
       await follow(true)
     }
+  }
+
+  #forgetTries(): void {
+    this.#triesSince = null
+    this.#silent = []
   }
 
   #pass(read: Read): void {

@@ -73,6 +73,7 @@ export class PageMailbox implements OpenMailbox {
     this.#handOver = new HandOver(peer, this.#box, this.#reader, this.#documents)
     this.start = new Opening(parts, this.#box, this.#reader, {
       handsOver: () => this.#handOver.begin(),
+      hasWitness: this.settings.witness,
       isCutOff: () => Boolean(this.#witness?.isCutOff),
       begun: (hasSlept) => {
         this.#visits += 1

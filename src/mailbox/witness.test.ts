@@ -32,10 +32,10 @@ describe('[X9] a page that reaches the server goes on', () => {
     [2, [0]],
     [2, [1]],
     [3, [0, 1]],
-    [5, [0, 1, 2]],
     ...(isThorough
       ? ([
           [3, [1, 2]],
+          [5, [0, 1, 2]],
           [5, [2, 3, 4]],
         ] as [number, number[]][])
       : []),
@@ -89,6 +89,36 @@ describe('[X9] a page that reaches the server goes on', () => {
     expect([await other.store(), merges]).toEqual([{ day: 1, text: 'abc' }, []])
   })
 
+  it.each(isThorough ? ['ann', 'ben'] : ['ann'])("%s's party keeps its place through a lid of 7 s", async (name) => {
+    const { people, doubles, done, network, merges } = await together(2)
+    const [sleeper, other] = name === 'ann' ? people : [...people].reverse()
+    if (!sleeper || !other) throw new Error('expected two people')
+    const partyOf = ({ room }: typeof other) => room.barrier<string>('step', { parties: 2, timeout: Infinity }).join()
+    const [hers, his] = await done(Promise.all([partyOf(sleeper), partyOf(other)]))
+    const first = hers.arrive({ value: 'her 1' })
+    await network.settle()
+    doubles.setAsleep(name, true)
+    const both = his.arrive({ value: 'his 1' }).then(async (one) => [one, await his.arrive({ value: 'his 2' })])
+    await network.advance(7_000)
+    doubles.setAsleep(name, false)
+    const rounds = [await done(first), await done(hers.arrive({ value: 'her 2' })), ...(await done(both))]
+    expect(rounds.map(({ values }) => [...(values?.values() ?? [])].sort().join())).toEqual(
+      [1, 2, 1, 2].map((round) => `her ${round},his ${round}`),
+    )
+    expect([hers.signal.aborted, merges]).toEqual([false, []])
+  })
+
+  it('the debug log names the rule that has fired', async () => {
+    const { enter, doubles, done, until } = await planWitnessedTrip()
+    const lines: string[] = []
+    await enter('ann')
+    const { room } = await enter('ben', { debug: (line) => lines.push(line) })
+    await until(() => room.members.current.every(({ role }) => role === 'voter'))
+    doubles.setAsleep('ann', true)
+    await done(room.counter('n').add(1))
+    expect(lines).toContain('comity (private) rule: majority-gone: fork')
+  })
+
   it('two connected people go on as fast as before when the server stops', async () => {
     const { ann, ben, network, timeOf, merges, done } = await together(2)
     const tickets = () => timeOf(Promise.all([ann, ben].map(({ room }) => room.counter('n').add(1))))
@@ -101,5 +131,33 @@ describe('[X9] a page that reaches the server goes on', () => {
     network.startServer()
     await ann.saved()
     expect([await done(ben.room.counter('n').get()), merges]).toEqual([22, []])
+  })
+})
+
+describe('[X2][X10] only the proxy is down, and a newcomer arrives as it returns', () => {
+  const cases = [1, 2].flatMap((count) => (isThorough ? [4_000, 20_000, 40_000] : [20_000]).map((ms) => [count, ms]))
+  it.each(cases)('%i were online, for %i ms: one holder, and one winner', async (count, ms) => {
+    const { ann, people, doubles, open, done, network, until } = await together(count as number)
+    const takeSeat = ({ room }: Pick<typeof ann, 'room'>) =>
+      room.store.compareAndSet('seat', { revision: 0 }, room.user)
+    const locks = [await done(ann.room.locks.acquire('plan'))]
+    await ann.saved()
+    doubles.internet.setServer('behind-dead-proxy')
+    await network.advance(ms as number)
+    const hers = takeSeat(ann)
+    await network.advance(200)
+    let mostHolders = 0
+    doubles.world.check(() => {
+      mostHolders = Math.max(mostHolders, locks.filter(({ state }) => state === 'held').length)
+    })
+    doubles.internet.setServer('up')
+    const zoe = await open('zoe')
+    const asked = zoe.room.locks.acquire('plan').then((lock) => locks.push(lock))
+    const wins = await done(Promise.all([hers, takeSeat(zoe)]))
+    await until(() => [...people, zoe].every(({ room }) => room.members.current.length === people.length + 1))
+    // A pair has kept its majority, and so its lock.
+    if (count === 2) expect(locks.map(({ state }) => state)).toEqual(['held'])
+    await done(Promise.all([locks[0]?.release(), asked]))
+    expect([wins.sort(), mostHolders]).toEqual([[false, true], 1])
   })
 })

@@ -7,7 +7,7 @@ import type { VisitStart } from '../client/page/waiting/going-on.js'
 import { answerWithin, type WitnessFacts, witnessRules } from '../client/page/waiting/rules.js'
 import { knowsKeeper } from '../client/page/waiting/waiting.js'
 import type { MemberRecord } from '../contract/messages.js'
-import type { Timer } from '../shared/instant.js'
+import { elapsedAtMost, type Instant, type Timer } from '../shared/instant.js'
 import { DraftGate } from './draft-gate.js'
 import type { Reader } from './reader.js'
 
@@ -42,6 +42,9 @@ export class Witness {
   #wasOnline = false
   /** The host has yet to begin the visit after signaling's return. */
   #awaitsVisit = false
+  /** The host has yet to say whether the page's last pause was a sleep. */
+  #isWaking = false
+  #lookedAt: Instant | undefined
   #timer: Timer | undefined
 
   /** `isOffline`: whether the browser knows that it has no network. */
@@ -95,13 +98,15 @@ export class Witness {
       else if (step === 'cut-off') this.#enter('cut-off')
       else if (step === 'visit') this.#enter('returning')
       else if (step === 'ask-group') this.#askGroup()
+      else if (step === 'ask-host') this.#askHost()
       else if (step === 'ping') this.#ping()
       else this.#fork(step)
       facts = this.#facts()
     }
     // A page that has just started may be cut off, and not know it yet.
     const mayBeCutOff = this.isCutOff || !(facts.isAnswered || facts.hasCompany || facts.knowsKeeper)
-    this.#gate.show(this.#state === 'returning' ? 'shut' : mayBeCutOff ? 'draft' : 'open')
+    const usual = this.#isWaking ? 'waking' : 'open'
+    this.#gate.show(this.#state === 'returning' ? 'shut' : mayBeCutOff ? 'draft' : usual)
   }
 
   #facts(): WitnessFacts {
@@ -109,6 +114,8 @@ export class Witness {
     const { connection, joining } = peer
     const [{ status }, found, now] = [connection, this.#parts.surroundings(), this.#now]
     const { error, visit } = this.#reader
+    const before = this.#lookedAt
+    this.#lookedAt = connection.clock.now()
     const isDoubtful = this.#isNewlyOffline()
     const company = isDoubtful ? [] : this.#abroad.filter(({ connected }) => connected)
     const isReady = status?.phase === 'ready'
@@ -126,6 +133,7 @@ export class Witness {
     return {
       ...{ now, isReady, isAnswered, state: this.#state, lostAt: this.#lostAt },
       ...{ retryAt: this.#retryAt, pingAt: this.#pingAt, hasRoom: this.#start.hasRoom },
+      pausedFor: before && !this.#isWaking ? elapsedAtMost(before, this.#lookedAt) : 0,
       knowsKeeper: knowsKeeper(found),
       isSilent: !isAnswered && (isKnown || now >= (this.#silentAt ?? never)),
       isUnsure: Boolean(found.isUnsure),
@@ -176,6 +184,18 @@ export class Witness {
     }
     this.#group = group
     this.#gate.roundTrip().then(answered, ignore)
+  }
+
+  /** The host notices a sleep in its next turn. The status of that turn has arrived before the second answer. */
+  #askHost(): void {
+    const ask = (): Promise<unknown> =>
+      this.#parts.peer.connection.call({ type: 'mail.leads', consistency: 'local', ids: [] })
+    const answered = (): void => {
+      this.#isWaking = false
+      this.look()
+    }
+    this.#isWaking = true
+    ask().then(ask).then(answered, answered)
   }
 
   #ping(): void {

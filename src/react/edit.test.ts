@@ -4,6 +4,7 @@ import { createElement as h } from 'react'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { everyNth } from '../../test/thorough.js'
 import { editKey } from '../index.js'
+import { planWitnessedTrip } from '../mailbox/test-trip.js'
 import { createNetwork } from '../testing/index.js'
 import { type EditView, RoomProvider, useEdit } from './index.js'
 import { render } from './test-render.js'
@@ -202,4 +203,26 @@ it.each([
   [0, /^RangeError: options.idle/],
 ])('names a wrong `idle` of %s', async (idle, message) => {
   expect((await open(idle as number)).view.element.textContent).toMatch(message)
+})
+
+it('[X9] a lid that is shut for 7 s loses no letter, while the other page goes on', async () => {
+  const { enter, doubles, network, done, until } = await planWitnessedTrip()
+  const [{ room }, ben] = [await enter('ann'), await enter('ben')]
+  await until(() => room.members.current.every(({ role }) => role === 'voter'))
+  const field = {} as EditView<string>
+  const Field = () => void Object.assign(field, useEdit<string>('k', { initial: '' }))
+  render(h(RoomProvider, { room }, h(Field)))
+  await network.advance(500)
+  for (const letter of 'shut the lid') {
+    field.set(field.value + letter)
+    await network.advance(5)
+    if (letter === 'e') {
+      doubles.setAsleep('ann', true)
+      await Promise.all([ben.room.store.set('day', 1), network.advance(7_000)])
+      doubles.setAsleep('ann', false)
+    }
+    await network.advance(200)
+  }
+  expect([await done(field.finish()), field.draft]).toEqual([true, undefined])
+  expect(await ben.store()).toEqual({ day: 1, k: 'shut the lid' })
 })

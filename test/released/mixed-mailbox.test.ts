@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { Doc } from 'yjs'
 import { importRelease } from '../../bench/release.js'
+import type { Room } from '../../src/index.js'
 import { mailbox, observeMailbox } from '../../src/mailbox/index.js'
 import { World } from '../../src/simulation/doubles/world.js'
 import { ComityProvider } from '../../src/yjs/index.js'
+import { everyNth } from '../thorough.js'
 import { isDue, isInHistory, type Release, releasesFrom } from './builds.js'
 import { loadPeerCode, MixedRoom, peerFiles, today } from './mixed-room.js'
 import { rules } from './stored-mailbox.js'
@@ -76,7 +78,7 @@ function openRoom(seed: string) {
   }
 
   const copies = (): number[] => [...stage.mailbox.boxes.values()].map(({ size }) => size)
-  return { enter, copies }
+  return { enter, copies, world, stage, until, done }
 }
 
 /** In one bundle, since an entry finds only the peers of its own copy of the core. */
@@ -128,6 +130,39 @@ describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))("pages o
         await page.expectToHave([...'abcde'].slice(0, 4 + i))
         expect(await page.add('ef'.charAt(i))).toBe(5 + i)
         page.kill()
+      }
+    },
+  )
+
+  const partings = ['older', 'newer'].flatMap((first) => ['ann', 'ben'].map((absent) => [first, absent] as const))
+  it.each(everyNth(partings, 2))(
+    '[X9][X10] settle in one room, if the %s page leads, the newer has a witness, and %s goes offline',
+    async (first, absent) => {
+      const { world, stage, until, done } = openRoom(`witness ${first} ${absent}`)
+      const rooms: Room[] = []
+      for (const [i, code] of (await codes(first)).entries()) {
+        const [user, defaults] = [i === 0 ? 'ann' : 'ben', code === present ? '2027-02' : '2027-01'] as const
+        const options = { defaults, signaling: 'ws://localhost/signal', mailbox: code.mailbox('/signal') }
+        const room = await done(stage.open(code, user, user, options).joined)
+        await done(room.store.set(`before/${user}`, 1))
+        rooms.push(room)
+      }
+      await world.run(3_000)
+      stage.internet.setLine(absent, 'offline')
+      stage.cutOff(absent)
+      const writes = rooms.map(({ store, user }) => store.set(`apart/${user}`, 1).then(() => `apart/${user}`))
+      const outcomes = Promise.allSettled(writes)
+      await done(writes[first === 'newer' ? 0 : 1] as Promise<string>)
+      await world.run(15_000)
+      stage.internet.setLine(absent, 'up')
+      stage.cutOff(null)
+      const written = (await done(outcomes)).flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
+      await until(() => rooms.every(({ members, status }) => status === 'ready' && members.current.length === 2))
+      await world.run(5_000)
+      for (const [i, room] of rooms.entries()) {
+        const keys = (await done(room.store.entries(''))).map(({ key }) => key)
+        expect(keys).toEqual(expect.arrayContaining(['before/ann', 'before/ben', ...written]))
+        expect([await done(room.counter('n').add(1)), room.unmerged.current]).toEqual([i + 1, []])
       }
     },
   )

@@ -83,7 +83,7 @@ export interface VisitFacts {
   /** A keeper is a member, or signaling knows one that has the room. An empty keeper does not count (X12). */
   readonly isKept: boolean
   readonly isAnswered: boolean
-  /** Signaling has had `answerWithin`, or if it has answered, the peers that it shows. */
+  /** Signaling has had `answerWithin`, or if it has answered, the peers that it shows: with a witness also before a merge. */
   readonly isLate: boolean
   /** The server's list may lack a page that has yet to dial again. */
   readonly isUnsure: boolean
@@ -138,6 +138,8 @@ export interface WitnessFacts {
   readonly now: number
   /** `returning`: signaling is back, and the visit that follows is not over. */
   readonly state: 'sure' | 'cut-off' | 'returning'
+  /** The time since these facts were last gathered, by the faster of the page's two clocks. */
+  readonly pausedFor: number
   readonly knowsKeeper: boolean
   readonly isAnswered: boolean
   /** Signaling does not answer, and has had its time. */
@@ -171,11 +173,12 @@ export interface WitnessFacts {
   readonly pingAt: number
 }
 
-export type WitnessStep = 'be-sure' | 'cut-off' | 'visit' | 'ask-group' | 'fork' | 'found' | 'ping'
+export type WitnessStep = 'be-sure' | 'cut-off' | 'visit' | 'ask-group' | 'ask-host' | 'fork' | 'found' | 'ping'
 
 export const witnessRules: readonly Rule<WitnessFacts, WitnessStep>[] = [
   { name: 'keeper', when: (f) => f.knowsKeeper && f.state !== 'sure', step: 'be-sure' },
   { name: 'keeper', when: (f) => f.knowsKeeper, step: 'wait' },
+  { name: 'may-have-slept', when: (f) => f.pausedFor > answerWithin, step: 'ask-host' },
   { name: 'server-is-back', when: (f) => f.state === 'cut-off' && f.isAnswered, step: 'visit' },
   {
     name: 'group-is-back',
