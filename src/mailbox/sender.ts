@@ -207,6 +207,8 @@ export class Sender {
     this.changed()
     // At the same pace the other history would always come first.
     if (leads === false) this.hurry()
+    // A meeting lasts seconds, and copies without a pause would keep the other history from reading one.
+    else if (leads === null) this.#changes.urgent = 0
     return false
   }
 

@@ -8,8 +8,8 @@ const names = ['ann', 'ben', 'cat', 'dan', 'eve']
 const rules = { initial: [] as string[], reduce: (moves: string[], move: string) => [...moves, move] }
 
 /** So many people are online and vote. The first one leads. */
-async function together(count: number) {
-  const trip = await planWitnessedTrip()
+async function together(count: number, latency = 10) {
+  const trip = await planWitnessedTrip({ latency })
   const people = []
   for (const name of names.slice(0, count)) people.push(await trip.enter(name))
   const [ann, ben] = people as [(typeof people)[0], (typeof people)[0]]
@@ -106,6 +106,37 @@ describe('[X9] a page that reaches the server goes on', () => {
       [1, 2, 1, 2].map((round) => `her ${round},his ${round}`),
     )
     expect([hers.signal.aborted, merges]).toEqual([false, []])
+  })
+
+  it('both have slept, and the call of the one who wakes second goes into the fork of the first', async () => {
+    const { ann, ben, doubles, network, until, done } = await together(2, 25)
+    for (const one of [ann, ben]) await one.saved()
+    for (const name of ['ann', 'ben']) doubles.setAsleep(name, true)
+    await network.advance(3_600_000)
+    doubles.setAsleep('ben', false)
+    await done(ben.room.counter('n').get())
+    await ben.saved()
+    doubles.setAsleep('ann', false)
+    expect(await done(ann.room.counter('n').add(1))).toBe(1)
+    await until(() => ben.room.members.current.length === 2)
+  })
+
+  it('[X7] a hidden page keeps its pace while a draft is linked', async () => {
+    const { ann, ben, doubles, network, done } = await together(2)
+    doubles.setLine('ann', 'silent')
+    await done(Promise.all([ben.room.store.set('ben', 1), network.advance(5_000)]))
+    await ann.set('ann', 1)
+    // Her old link works again before she has dialed the server.
+    doubles.setLine('ann', 'up')
+    await network.advance(100)
+    let puts = 0
+    doubles.mailbox.onput = () => void puts++
+    await ben.set('ben', 2)
+    for (const page of doubles.pages) page.setCondition({ visible: false, phone: true, frozen: false })
+    await network.advance(1_000)
+    expect(puts).toBeLessThan(4)
+    await ann.saved()
+    expect(await ben.store()).toEqual({ ann: 1, ben: 2 })
   })
 
   it('the debug log names the rule that has fired', async () => {

@@ -105,10 +105,13 @@ export class Mail {
     this.meeting = new Meeting(parts.context, () => parts.histories.history.merge.value?.met())
   }
 
-  /** True until the room has all taken letters. The page does not become ready meanwhile. */
+  /** True until the room has all taken letters, and its fork. The page does not become ready meanwhile. */
   get isBusy(): boolean {
     const hasLetters = this.#fresh.length > 0 && (this.#isOnline || !this.#superior)
-    return hasLetters || this.#saving > 0 || this.#parts.pageSide.page.isCarrying
+    const { histories, context } = this.#parts
+    // X9: a fork that this peer has joined may have ended its session, and a write in that one would have no outcome.
+    const lacksFork = this.witness && context.machine.appliedIndex < (histories.history.lineage?.foundation?.index ?? 0)
+    return hasLetters || lacksFork || this.#saving > 0 || this.#parts.pageSide.page.isCarrying
   }
 
   /** A history invites no other until the box has shown that it lacks no saved work. */
