@@ -285,7 +285,7 @@ describe('[X8] a page that has missed a visit', () => {
     network.stopServer()
     storage.before = () => Promise.reject(new Error('down'))
     const provider = new ComityProvider((await open('ben', { create: false })).room, 'notes', new Doc())
-    await network.advance(10_000)
+    await network.advance(20_000)
     expect(provider.synced).toBe(false)
     storage.before = () => {}
     network.startServer()

@@ -25,6 +25,36 @@ it('gives people who come in turn one ticket each, and says when only this devic
   }
 })
 
+it('says "Saved" only after the work of an earlier visit has gone out', async () => {
+  const { network, done, until } = await planTrip()
+  async function open(name: string) {
+    const page = network.page(name)
+    const given = { ...entry, join: page.join }
+    const shown = evaluate<Record<'button' | 'hint', HTMLElement>>(
+      blockOf(manual, 'tickets'),
+      given,
+      '{ button, hint }',
+    )
+    return { page, ...(await done(shown)) }
+  }
+  const offline = await open('ann')
+  await until(() => offline.hint.textContent === 'Saved')
+  network.goOffline('ann')
+  offline.button.click()
+  await network.advance(3_000)
+  offline.page.crash()
+  network.goOnline('ann')
+  await network.advance(3_000)
+  const back = await open('ann')
+  await until(() => back.hint.textContent === 'Saved')
+  back.page.crash()
+  await network.advance(3_000)
+  const ben = await open('ben')
+  ben.button.click()
+  await until(() => ben.button.textContent?.startsWith('Ticket'))
+  expect(ben.button.textContent).toBe('Ticket 2')
+})
+
 it("passes work on through the app's own storage", async () => {
   const { enter, network } = await planTrip()
   const options = await evaluate<JoinOptions>(blockOf(manual, 'MailboxStorage'), entry, 'options')
