@@ -15,6 +15,10 @@ export interface WrittenLetter {
   readonly letter: Uint8Array
   /** Equal for letters with the same lasting data. */
   readonly stamp: string
+  /** The number of keys in its store. */
+  readonly keys: number
+  /** Only a game's clock has gone on since the last letter, which the stamp does not show. */
+  readonly hasTicked: boolean
   /** The ids of the taken letters whose whole content this one has. */
   readonly covered: readonly string[]
   /** False if it may lack a write of the page, as during a carry. */

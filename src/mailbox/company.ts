@@ -3,8 +3,11 @@ import * as v from 'valibot'
 import type { MailboxParts } from '../client/page/mailbox.js'
 import type { MailMark } from '../contract/mail.js'
 import { encodeValue } from '../shared/value.js'
+import { changedSchema, type Difference } from './seal.js'
 
 const channel = 'comity/mailbox/1'
+/** Stands in `documents` for those that are passed. No document has this name, so a page of 0.11.0 refuses the ask. */
+export const passedName = '\0passed'
 
 /** `work` numbers the asker's writes. `documents`: those that it has edited, and has sent to the sender. */
 export interface Ask {
@@ -14,6 +17,14 @@ export interface Ask {
   readonly mark: MailMark
   readonly documents: readonly string[]
   readonly isUrgent: boolean
+  readonly passed?: Passed | undefined
+}
+
+/** The edited documents that the sender has not open. `after`: the number of the asker's messages that it rests on. */
+export interface Passed extends Pick<Difference, 'documents'> {
+  readonly after: number
+  /** Also of those that are as in the last message. */
+  readonly names: readonly string[]
 }
 
 /** Without `isSaved` the asker has to send a copy itself. */
@@ -21,6 +32,8 @@ export interface Answer {
   readonly page: number
   readonly work: number
   readonly isSaved: boolean
+  /** The sender lacks what `passed` rests on. */
+  readonly hasGap?: boolean | undefined
 }
 
 const texts = v.array(v.string())
@@ -30,8 +43,14 @@ const askSchema = v.object({
   mark: v.object({ history: v.string(), index: v.number(), tips: texts }),
   documents: texts,
   isUrgent: v.boolean(),
+  passed: v.optional(v.object({ after: v.number(), names: texts, documents: changedSchema })),
 })
-const answerSchema = v.object({ page: v.number(), work: v.number(), isSaved: v.boolean() })
+const answerSchema = v.object({
+  page: v.number(),
+  work: v.number(),
+  isSaved: v.boolean(),
+  hasGap: v.optional(v.boolean()),
+})
 
 export interface CompanyEvents {
   asked(from: string, ask: Ask): void

@@ -22,13 +22,19 @@ export function groundOf(
   // A later `join` may bring another function.
   const token = first && (() => (peer.joining.token ?? first)())
   const address = joining.keys?.address ?? joining.room
+  let copyBytes = Number.POSITIVE_INFINITY
+  const onLimit = (bytes: number): void => {
+    copyBytes = bytes
+  }
   return {
+    listsAtOnce: typeof where === 'string',
+    copyBytes: () => copyBytes,
     storage:
       typeof url === 'string'
-        ? httpStorage({ url, address, token, onProgress })
+        ? httpStorage({ url, address, token, onProgress, onLimit })
         : guarded(url, connection.clock, url !== where),
     // After its end the room may have been deleted by `forget()`.
-    cache: { read: cache.read, write: async (bytes) => (connection.ended ? undefined : cache.write(bytes)) },
+    cache: { read: cache.read, write: async (copies) => (connection.ended ? undefined : cache.write(copies)) },
     isOffline: simulated?.isOffline ?? (() => globalThis.navigator?.onLine === false),
     outside: simulated?.outside ?? ((work) => work),
   }

@@ -52,9 +52,8 @@ export class HandOver {
     await Promise.all(mark.tips.map((dot) => untilKept(peer, dot as Dot)))
     this.#isBegun = false
     await reader.read()
-    const [[copy], notes] = [box.ranked, box.notes.endedBy(forKeeper)]
-    // Only a `put` removes anything. If it fails, the next visit sends the documents again, which changes nothing.
-    if (copy && notes.length > 0) await box.put(copy, notes).catch(() => {})
+    // If this fails, the next visit sends the documents again, which changes nothing.
+    await box.removeNote(forKeeper).catch(() => {})
   }
 
   /** False if a later visit has to try again. */

@@ -18,6 +18,8 @@ export interface HttpStorageOptions {
   readonly token?: Joining['token'] | undefined
   /** Called while a copy is downloaded, with its bytes so far and in all. */
   readonly onProgress?: OnProgress | undefined
+  /** Called after each list, with the most bytes that the server takes for a copy. */
+  readonly onLimit?: ((copyBytes: number) => void) | undefined
 }
 
 /**
@@ -25,7 +27,7 @@ export interface HttpStorageOptions {
  * page may be closing. `put` resolves with the box's list after it, or with undefined if the server sends none.
  * Throws TypeError for a bad URL.
  */
-export function httpStorage({ url, address, token, onProgress }: HttpStorageOptions): MailboxStorage {
+export function httpStorage({ url, address, token, onProgress, onLimit }: HttpStorageOptions): MailboxStorage {
   const target = targetOf(url)
   let lastToken: string | undefined
   let renewal: Promise<string> | undefined
@@ -58,6 +60,7 @@ export function httpStorage({ url, address, token, onProgress }: HttpStorageOpti
     const { ids } = head
     if (!areIds(ids)) throw new MailboxError('unreachable', 'expected a list of copies from the mailbox')
     copyBytes = head.copyBytes ?? copyBytes
+    onLimit?.(copyBytes)
     return ids
   }
 

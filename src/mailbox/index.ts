@@ -28,7 +28,7 @@ const savings = /* @__PURE__ */ new WeakMap<EntryPeer, Saving>()
 /**
  * Makes the option `mailbox` of `join`. The room then keeps a sealed copy there, and each visit goes on from it.
  * `where` is the address of a signaling server that has mailboxes, such as `'/signal'`, or a storage of the app.
- * The call opens nothing, so it may stand inline in a render. Throws `TypeError`.
+ * `options` are those of `MailboxOptions`. The call opens nothing, so it may stand inline in a render. Throws `TypeError`.
  */
 export function mailbox(where: string | URL | MailboxStorage, options?: MailboxOptions): Mailbox {
   const storage = where instanceof URL ? where.href : where

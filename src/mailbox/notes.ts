@@ -13,13 +13,13 @@ export function contentOfNote(note: Note): Content {
   return { generation: 0, stamp: '', letter: new Uint8Array(), documents: [], note }
 }
 
-/** The notes of one list. `now` is in ms since 1970. */
+/** The notes of one list that tell of refused work. `now` is in ms since 1970. */
 export class Notes {
   readonly #all: readonly (readonly [id: string, note: Note])[]
   readonly #now: number
 
   constructor(all: readonly (readonly [id: string, note: Note])[] = [], now = 0) {
-    this.#all = all
+    this.#all = all.filter(([, { torn }]) => !torn)
     this.#now = now
   }
 

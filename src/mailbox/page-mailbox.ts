@@ -63,7 +63,8 @@ export class PageMailbox implements OpenMailbox {
     })
     this.settings = settingsOf(options, joining.defaults)
     this.#parts = parts
-    this.#box = new Box(ground, keysOf(joining.room, joining.keys?.linkKey), connection.clock, () => this.start.look())
+    const keys = keysOf(joining.room, joining.keys?.linkKey)
+    this.#box = new Box(ground, keys, connection.clock, () => this.start.look(), this.settings.changes)
     this.#documents = new MailedDocuments(
       (name, isOwn) => (isOwn ? this.saving.worked(name) : this.#sender.changed()),
       ground.outside,

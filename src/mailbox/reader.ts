@@ -98,7 +98,7 @@ export class Reader {
       const found = { letters, order, isAlone, isOnline: Boolean(answer) }
       const unread = await peer.connection.call({ type: 'mail.take', consistency: 'local', ...found })
       // The seal of such a copy is sound, so a member has written it.
-      for (const id of unread) if (box.copies.has(id)) box.copies.set(id, 'newer')
+      for (const id of unread) box.refuse(id)
       for (const { id } of copies) visit.taken.add(id)
     }
     if (visit.stage === 'listed') visit.stage = 'taken'

@@ -5,9 +5,10 @@
 import { bytesToHex, concatBytes } from '@noble/hashes/utils.js'
 import * as v from 'valibot'
 import { decode, encode } from '../shared/codec.js'
+import type { Piece } from './difference.js'
 
-/** The version of the format. A page never replaces a copy with a higher one, which has to keep this seal. */
-const copyVersion = 1
+/** The latest version of the format. A page never replaces a copy with a higher one, which has to keep this seal. */
+const copyVersion = 2
 /** The length of GCM's nonce, bytes. It is random, which is safe for four billion copies of one room. */
 const nonceBytes = 12
 /** The most bytes of a copy before its compression: eight times what a server takes, and bearable for a phone. */
@@ -17,6 +18,7 @@ const itemsMax = 1_000_000
 /** The bytes that one task packs or unpacks. That takes a few ms, and unpacks to at most `contentBytesMax`. */
 const sliceBytes = 64 * 1024
 
+/** A whole room. A copy of version 1 has just this. */
 export interface Content {
   /** Above that of each copy that its writer knew. So the highest one in a box never falls. */
   readonly generation: number
@@ -28,12 +30,39 @@ export interface Content {
   readonly note?: Note | undefined
 }
 
-/** Says that a browser has work that is too large for the box. */
+/** Says that a browser has work that is too large for the box, or with `torn` that these bases are damaged. */
 export interface Note {
   readonly browser: string
   /** When it was written, ms since 1970. */
   readonly at: number
+  readonly torn?: readonly string[] | undefined
 }
+
+/** A room by the bytes of another. A document that it does not name stays as it is. */
+export interface Difference {
+  readonly letter: readonly Piece[]
+  readonly documents: readonly (readonly [name: string, updates: readonly (readonly Piece[])[]])[]
+}
+
+/** A copy of version 2 (X11). */
+export interface Change extends Difference, Pick<Content, 'generation' | 'stamp'> {
+  /** The id of the copy that its pieces refer to. Null for a whole room. */
+  readonly base: string | null
+  /** The ids of the copies whose content it has, and on which nothing new may rest. */
+  readonly ends: readonly string[]
+  /** If it is split, the ids of its parts. They have the sealed change, and this copy has no pieces. */
+  readonly parts: readonly string[]
+  /** When it was sealed, ms since 1970. */
+  readonly at: number
+}
+
+/** Some bytes of a split change, also in version 2. It ends only other parts. */
+export interface Part extends Pick<Change, 'ends' | 'at'> {
+  readonly part: Uint8Array
+  readonly browser: string
+}
+
+export type Sealed = Content | Change | Part
 
 /** Why a copy does not open. */
 export type Flaw = 'damaged' | 'newer' | 'too-large'
@@ -45,13 +74,33 @@ export interface BoxKeys {
 }
 
 const bytesSchema = v.custom<Uint8Array>(ArrayBuffer.isView)
+const idsSchema = v.array(v.string())
+const countSchema = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
+const piecesSchema = v.array(v.union([bytesSchema, v.tuple([countSchema, countSchema])]))
+/** That of `Difference.documents`. */
+export const changedSchema: v.GenericSchema<Difference['documents']> = v.array(
+  v.tuple([v.string(), v.array(piecesSchema)]),
+)
 const contentSchema = v.object({
   generation: v.pipe(v.number(), v.safeInteger()),
   stamp: v.string(),
   letter: bytesSchema,
   documents: v.array(v.tuple([v.string(), v.array(bytesSchema)])),
-  note: v.optional(v.object({ browser: v.string(), at: v.number() })),
+  note: v.optional(v.object({ browser: v.string(), at: v.number(), torn: v.optional(idsSchema) })),
 })
+const changeSchema = v.union([
+  v.object({
+    generation: countSchema,
+    stamp: v.string(),
+    letter: piecesSchema,
+    documents: changedSchema,
+    base: v.nullable(v.string()),
+    ends: idsSchema,
+    parts: idsSchema,
+    at: v.number(),
+  }),
+  v.object({ part: bytesSchema, browser: v.string(), ends: idsSchema, at: v.number() }),
+])
 
 /** `linkKey` is that of a private room, which no guest has. An open room derives its keys from its name alone. */
 export async function keysOf(room: string, linkKey: Uint8Array = new Uint8Array(32)): Promise<BoxKeys> {
@@ -69,24 +118,24 @@ export async function idOf(bytes: Uint8Array): Promise<string> {
 }
 
 /** Null if the content has more than `contentBytesMax`, since no page would open it. */
-export async function seal(content: Content, key: CryptoKey): Promise<Uint8Array | null> {
+export async function seal(content: Sealed, key: CryptoKey): Promise<Uint8Array | null> {
   // The caller has just encoded its documents.
   await nextTask()
   const plain = encode(content)
   const packed = plain.length <= contentBytesMax && (await through(new CompressionStream('deflate'), plain))
   if (!packed) return null
-  const head = crypto.getRandomValues(new Uint8Array(1 + nonceBytes)).fill(copyVersion, 0, 1)
+  const head = crypto.getRandomValues(new Uint8Array(1 + nonceBytes)).fill('ends' in content ? 2 : 1, 0, 1)
   return concatBytes(head, new Uint8Array(await crypto.subtle.encrypt(algorithmOf(head), key, packed)))
 }
 
 /** Takes any bytes, and never rejects. */
-export async function unseal(bytes: Uint8Array, key: CryptoKey): Promise<Content | Flaw> {
+export async function unseal(bytes: Uint8Array, key: CryptoKey): Promise<Sealed | Flaw> {
   try {
     const packed = await crypto.subtle.decrypt(algorithmOf(bytes), key, bytes.subarray(1 + nonceBytes) as BufferSource)
     // The seal covers the version, so only a member can claim a later one.
     if ((bytes[0] ?? 0) > copyVersion) return 'newer'
     const plain = await through(new DecompressionStream('deflate'), new Uint8Array(packed))
-    return plain ? v.parse(contentSchema, decode(plain, itemsMax)) : 'too-large'
+    return plain ? v.parse(bytes[0] === 2 ? changeSchema : contentSchema, decode(plain, itemsMax)) : 'too-large'
   } catch {
     return 'damaged'
   }

@@ -10,6 +10,7 @@ import { type MailboxStorage, mailbox, observeMailbox } from './index.js'
 export class TestStorage implements MailboxStorage {
   copies = new Map<string, Uint8Array>()
   readonly calls = { list: 0, get: 0, put: 0 }
+  readonly bytes = { up: 0, down: 0 }
   /** Runs before each call, and may delay it or throw. */
   before: (call: 'list' | 'get' | 'put') => unknown = () => {}
 
@@ -20,11 +21,13 @@ export class TestStorage implements MailboxStorage {
 
   async get(_box: string, id: string) {
     await this.#begin('get')
+    this.bytes.down += this.copies.get(id)?.length ?? 0
     return this.copies.get(id)
   }
 
   async put(_box: string, id: string, bytes: Uint8Array, replaces: string[]) {
     await this.#begin('put')
+    this.bytes.up += bytes.length
     for (const one of replaces) this.copies.delete(one)
     this.copies.set(id, bytes)
   }

@@ -4,8 +4,12 @@ import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { afterEach, expect, it, onTestFinished } from 'vitest'
 import type { ServerObjectOptions } from '../../src/cloudflare/index.js'
+import { Box } from '../../src/mailbox/box.js'
+import { noCache } from '../../src/mailbox/cache.js'
 import { httpStorage } from '../../src/mailbox/http.js'
+import { keysOf } from '../../src/mailbox/seal.js'
 import type { MailboxStorage } from '../../src/shared/mailbox.js'
+import { systemClock } from '../../src/shared/system-clock.js'
 import { box, type Copy, copyOf, put, sha256 } from '../../src/signaling/mailbox/test-mailbox.js'
 import { headLine, mailboxQuery } from '../../src/signaling/mailbox-protocol.js'
 import { writePacket } from '../../src/signaling/packet.js'
@@ -238,6 +242,37 @@ function itKeepsCopies(start: Start): void {
     await expect(put(storage, randomCopy(largest + 1), copy)).rejects.toThrow('copyBytes=8388608')
     await expect(put(storage, { ...one, id: two.id }, copy)).rejects.toMatchObject({ reason: 'damaged' })
     expect(sha256((await storage.get(box, copy.id)) ?? '')).toBe(copy.id)
+  })
+
+  it('[X11] takes a room above copyBytes in parts, and a small change, and has both after a restart', async () => {
+    const { url, restart } = await start({ mailbox: { limits: { copyBytes: 100_000 } } })
+    async function open(): Promise<Box> {
+      let limit = Number.POSITIVE_INFINITY
+      const onLimit = (bytes: number): void => {
+        limit = bytes
+      }
+      const storage = httpStorage({ url, address: 'room', onLimit })
+      const ground = { storage, cache: noCache, listsAtOnce: true, copyBytes: () => limit }
+      const opened = new Box({ ...ground, outside: (work) => work }, keysOf('room'), systemClock, () => {}, true)
+      await opened.read()
+      return opened
+    }
+    const writer = await open()
+    let letter = Buffer.alloc(0)
+    const sizes: number[] = []
+    for (const added of [250_000, 10, 10, 10]) {
+      letter = Buffer.concat([letter, randomBytes(added)])
+      const had = writer.sound.map(({ id }) => id)
+      const copy = await writer.seal({ stamp: '', letter, documents: [] }, { had })
+      await writer.read((await writer.put(copy, had)).listed)
+      expect(await writer.confirm(copy, () => writer.read())).toBe(true)
+      sizes.push(copy.bytes.length)
+    }
+    await restart()
+    const reader = await open()
+    expect(reader.sound.map(({ content }) => letter.equals(content.letter))).toEqual([true])
+    // Three parts, their change, and the last two small ones.
+    expect([reader.listed, Math.max(...sizes) < 1_000]).toEqual([6, true])
   })
 
   it('keeps what it has when it is full, and has room again after a copy shrinks', async () => {

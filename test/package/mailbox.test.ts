@@ -128,6 +128,46 @@ describe.skipIf(process.platform === 'win32')('a room with a mailbox', { timeout
     await cy.sees(planned)
   })
 
+  it.skipIf(!firefox)(
+    '[X11] Firefox sends a change of a large room, returns from its cache, and Chromium reads it',
+    async () => {
+      const browser = await launchFirefox(firefox?.path ?? '')
+      onTestFinished(() => browser.close())
+      const ann = await browser.newPage()
+      const open = async (link: string) => {
+        await ann.goto('about:blank')
+        await ann.goto(link)
+        await expect.poll(() => ann.evaluate(`'room' in window && ${isSaved}`)).toBe(true)
+      }
+      await open(`${home()}&changes=1`)
+      const link = await ann.evaluate(() => location.href)
+      await ann.evaluate(() => room.store.set('photo', crypto.getRandomValues(new Uint8Array(60_000))).then(() => {}))
+      await expect.poll(() => ann.evaluate(isSaved)).toBe(true)
+      // Counts the bytes of the mailbox's requests and answers.
+      await ann.evaluateOnNewDocument(`{
+      const send = fetch
+      window.bytes = 0
+      window.fetch = async (url, init) => {
+        const response = await send(url, init)
+        const { byteLength } = await response.clone().arrayBuffer()
+        window.bytes += byteLength + (init.body.size ?? init.body.length)
+        return response
+      }
+    }`)
+      await open(link)
+      await ann.evaluate(plan)
+      await expect.poll(() => ann.evaluate(isSaved)).toBe(true)
+      const bytes = Number(await ann.evaluate('bytes'))
+      expect(bytes).toBeGreaterThan(0)
+      expect(bytes).toBeLessThan(15_000)
+      await ann.close()
+      const cy = person()
+      await enter(cy, link)
+      await cy.sees(planned)
+      expect(await cy.page.evaluate(async () => (await room.store.get<Uint8Array>('photo'))?.value.length)).toBe(60_000)
+    },
+  )
+
   it('[X3] three people who never meet count, take a seat, vote and play chess as in one room', async () => {
     const { ann, ben, cy, link } = await found()
     await leave(ann)

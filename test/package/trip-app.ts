@@ -22,7 +22,7 @@ const source = `
   import { showDelivery } from './delivery.ts'
   import { initial, reduce } from './rules.ts'
 
-  const { signaling, ticket } = Object.fromEntries(new URLSearchParams(location.search))
+  const { signaling, ticket, changes } = Object.fromEntries(new URLSearchParams(location.search))
   const line = () => document.body.appendChild(document.createElement('p'))
 
   async function openAsGuest() {
@@ -35,7 +35,8 @@ const source = `
     const create = !location.hash
     if (create) history.replaceState(null, '', '#' + (await createSecret('trip')))
     const secret = location.hash.slice(1)
-    const room = await join('trip', { defaults: '2027-01', secret, create, signaling, mailbox: mailbox(signaling) })
+    const box = mailbox(signaling, { changes: Boolean(changes) })
+    const room = await join('trip', { defaults: '2027-01', secret, create, signaling, mailbox: box })
     const [title, place] = [room.store.observe('title'), room.variable('place')]
     const game = replicate(room, 'chess', { initial, reduce })
     const note = new ComityProvider(room, 'note', new Doc()).doc.getText()

@@ -1,8 +1,11 @@
+import { randomBytes } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { Doc } from 'yjs'
 import { importRelease } from '../../bench/release.js'
 import type { Room } from '../../src/index.js'
-import { mailbox, observeMailbox } from '../../src/mailbox/index.js'
+import { type MailboxOptions, mailbox, observeMailbox } from '../../src/mailbox/index.js'
+import { contentOfNote } from '../../src/mailbox/notes.js'
+import { idOf, keysOf, seal } from '../../src/mailbox/seal.js'
 import { World } from '../../src/simulation/doubles/world.js'
 import { ComityProvider } from '../../src/yjs/index.js'
 import { everyNth } from '../thorough.js'
@@ -33,11 +36,11 @@ function openRoom(seed: string) {
     return promise
   }
 
-  async function enter(code: Code, user: string) {
+  async function enter(code: Code, user: string, box?: MailboxOptions) {
     const options = {
       defaults: '2027-01',
       signaling: 'ws://localhost/signal',
-      mailbox: code.mailbox('/signal'),
+      mailbox: code.mailbox('/signal', box),
     } as const
     // The server and the browser have noticed by then that the last page is dead.
     await world.run(3_000)
@@ -48,6 +51,8 @@ function openRoom(seed: string) {
     await done(Promise.all([provider.loaded, game.loaded, last.loaded]))
     const status = code.observeMailbox(room)
     return {
+      room,
+      status,
       /** Adds the word to each kind of state. Resolves with the number of all words. */
       async add(word: string): Promise<number> {
         await done(room.store.set(`word/${word}`, 1))
@@ -164,6 +169,42 @@ describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))("pages o
         expect(keys).toEqual(expect.arrayContaining(['before/ann', 'before/ben', ...written]))
         expect([await done(room.counter('n').add(1)), room.unmerged.current]).toEqual([i + 1, []])
       }
+    },
+  )
+})
+
+describe.runIf(isInHistory('0.11.0'))('a page of 0.11.0', () => {
+  it.each(['changes', 'a note'])(
+    '[X1][X11] destroys nothing in a box with %s, and its work is merged',
+    async (what) => {
+      const [older, { enter, done, world, stage }] = [await loadCode('0.11.0'), openRoom(what)]
+      const photo = new Uint8Array(randomBytes(50_000))
+      const first = await enter(older, 'ann')
+      await done(first.room.store.set('photo', photo))
+      await first.add('a')
+      first.kill()
+      const ben = await enter(present, 'ben', { changes: what === 'changes' })
+      await ben.expectToHave(['a'])
+      await ben.add('b')
+      await ben.add('c')
+      ben.kill()
+      const [box = new Map<string, Uint8Array>()] = stage.mailbox.boxes.values()
+      if (what === 'a note') {
+        const { key } = await keysOf(ben.room.name)
+        const bytes = (await seal(contentOfNote({ browser: 'another', at: 0 }), key)) as Uint8Array
+        box.set(await idOf(bytes), bytes)
+      }
+      const unread = [...box.keys()].slice(what === 'a note' ? -1 : 0)
+
+      const ann = await enter(older, 'ann')
+      await done(ann.room.store.set('more', 1))
+      await world.run(10_000)
+      expect(ann.status.current.error?.name).toBe('IncompatiblePeerError')
+      expect([...box.keys()]).toEqual([...unread, expect.any(String)])
+      ann.kill()
+      const { room } = await enter(present, 'cat')
+      const entries = await done(room.store.entries(''))
+      expect(entries.map(({ key }) => key)).toEqual(expect.arrayContaining(['more', 'photo', 'word/b', 'word/c']))
     },
   )
 })

@@ -10,6 +10,11 @@ it.each(seeds)('[X1][X4] saved work is in the box and reaches each later visit i
   expect(violation, `replay: npm run soak -- --nights --mailbox --seed ${seed} --trace`).toBeNull()
 })
 
+it.each(isThorough ? seeds : [2])('[X11] the same holds with changes in week %i', async (seed) => {
+  const { violation } = await runNights(seed, { mailbox: true, changes: true })
+  expect(violation, `replay: npm run soak -- --nights --mailbox --box changes --seed ${seed} --trace`).toBeNull()
+})
+
 it('[X2][X3] people who come in turn share one room, and the seed repeats their week', async () => {
   const { violation, mailed, hash } = await runNights(5, { mailbox: 'turns' })
   expect(violation, 'replay: npm run soak -- --nights --turns --seed 5 --trace').toBeNull()

@@ -47,6 +47,7 @@ npm run soak -- --nights --guests --seeds 1000   every week has a game with gues
 npm run soak -- --nights --reopens --seeds 1000  pages have partition: 'reopen', and links stall in merges
 npm run soak -- --nights --forgets --seeds 1000  browsers call forget() in every week
 npm run soak -- --nights --mailbox --seeds 100   pages have a mailbox, and crash at the steps of its requests
+npm run soak -- --nights --mailbox --box changes   the same, and also their small rooms send changes
 npm run soak -- --nights --turns --seeds 100     pages have a mailbox, come in turn, and leave once their work is saved
 npm run soak -- --days --seeds 200   days of people with phones and a mailbox, on one core; also with --seed, --from, --minutes
 npm run soak -- --days --party 5     with so many people, from 2 to 5
@@ -102,6 +103,7 @@ const nightsOptions = {
   ...(values.reopens && { reopens: true }),
   ...(values.mailbox && { mailbox: true }),
   ...(values.turns && { mailbox: 'turns' as const }),
+  ...(values.box?.split(',').includes('changes') && { changes: true }),
   ...(values.guests && { guests: true }),
   ...(values.games && { games: true }),
   ...(values.forgets && { forgets: true }),
@@ -115,6 +117,7 @@ const runFlags = [
   ...(values.reopens ? ['--reopens'] : []),
   ...(values.mailbox ? ['--mailbox'] : []),
   ...(values.turns ? ['--turns'] : []),
+  ...(values.box === undefined ? [] : ['--box', values.box]),
   ...(values.guests ? ['--guests'] : []),
   ...(values.forgets ? ['--forgets'] : []),
   ...(values.games ? ['--games'] : []),

@@ -54,15 +54,20 @@ export interface OpenMailbox {
   openDocument(document: MailedDocument): MailedDocumentHandle
 }
 
-/** The last sealed copy that a browser has seen in the box. Neither call rejects. */
+/** The last sealed copies that a browser has seen in the box. Neither call rejects. */
 export interface CopyCache {
-  read(): Promise<Uint8Array | undefined>
-  write(bytes: Uint8Array): Promise<void>
+  read(): Promise<readonly Uint8Array[]>
+  /** Replaces all. The key is the id of a copy of version 2, and empty for the one copy of version 1. */
+  write(copies: ReadonlyMap<string, Uint8Array>): Promise<void>
 }
 
 /** What a simulated browser has in place of a server, a database and real time. */
 export interface MailboxGround {
   readonly storage: ListingStorage
+  /** Each list shows the box at one instant, as a server's does. */
+  readonly listsAtOnce?: boolean
+  /** The most bytes that the storage takes for a copy, as far as it has said. */
+  readonly copyBytes?: () => number
   readonly cache: CopyCache
   /** Whether the browser knows that it has no network. */
   isOffline?(): boolean

@@ -5,9 +5,10 @@
 import type { MailAnswers, MailCall } from '../../contract/mail.js'
 import type { Tie, UnmergedRecord } from '../../contract/merges.js'
 import type { Reply } from '../../contract/messages.js'
-import { encodeInstruction } from '../../machine/instruction.js'
+import { decodeInstruction, encodeInstruction } from '../../machine/instruction.js'
 import { decodeMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
 import { lastChange } from '../../machine/store/origins.js'
+import type { Entry, EntryId } from '../../raft/entry.js'
 import { quorumValue } from '../../raft/quorum.js'
 import type { Dot } from '../../replica/batch.js'
 import { deltaFor } from '../../replica/delta.js'
@@ -71,6 +72,13 @@ function isGame({ id, reason }: UnmergedRecord): boolean {
   return isCopyId(id) && reason !== 'dismissed'
 }
 
+/** False for the empty transaction with which a lone game stores its clock, and for an entry that no page has called for. */
+function isWork(entry: Entry): boolean {
+  const said = entry.type === 'command' ? decodeInstruction(entry.data) : null
+  if (said?.type !== 'numbered') return false
+  return said.command?.type !== 'store.transact' || said.command.success.length + said.command.failure.length > 0
+}
+
 export class Mail {
   readonly meeting: Meeting
   /** The state of the page's witness, if it has one. */
@@ -99,6 +107,9 @@ export class Mail {
   readonly #writers = new Map<string, Lineage>()
   /** The earliest time of the next entry that ends this history, ms of the monotonic clock. */
   #yieldAt = 0
+  /** The last command as of the last letter with new work, and as of the last letter. */
+  #worked: EntryId | undefined
+  #written: EntryId | undefined
 
   constructor(parts: HostParts) {
     this.#parts = parts
@@ -318,7 +329,7 @@ export class Mail {
     const replica = options.variables?.follow(this.#changed)
     this.#told = this.#progress
     if (!lineage || !replica || !machine.roomId || isBetweenHistories || ending) return null
-    const { term, index } = machine.lastCommand
+    const { index } = machine.lastCommand
     const history = lineage.roomId + lineage.forkId
     const [isWhole, games] = [this.#isWhole, this.#games]
     if (call.type === 'mail.mark')
@@ -333,9 +344,24 @@ export class Mail {
       variables: encodeMessage({ type: 'delta', delta }).slice(),
       games,
     }
+    const last = this.#written
+    const since = last && index > last.index ? log.raft.entriesAfter(last.index) : []
+    // A compacted log shows no entries.
+    const hasTicked = since.length > 0 && !since.some(isWork)
+    const isSame = index === last?.index && machine.lastCommand.term === last.term
+    if (!this.#worked || !(hasTicked || isSame)) this.#worked = machine.lastCommand
+    this.#written = machine.lastCommand
     return {
       letter: encode(letter),
-      stamp: [lastChange(machine.store.origins), term, index, delta.print, games.map(({ id }) => id).sort()].join(),
+      keys: machine.store.items.size,
+      hasTicked,
+      stamp: [
+        lastChange(machine.store.origins),
+        this.#worked.term,
+        this.#worked.index,
+        delta.print,
+        games.map(({ id }) => id).sort(),
+      ].join(),
       covered: [...this.#taken].flatMap(([id, taken]) => (this.#isCovered(id, taken) ? id : [])),
       isWhole,
       reached: call.marks.map(

@@ -2,7 +2,7 @@
 import { applyUpdate, Doc } from 'yjs'
 import type { Letter } from '../../host/mail/mail.js'
 import { decodeMachine, type MachineState } from '../../machine/machine.js'
-import { unseal } from '../../mailbox/seal.js'
+import type { Content } from '../../mailbox/seal.js'
 import { decodeMessage } from '../../replica/message.js'
 import { decode } from '../../shared/codec.js'
 import type { Lineage } from '../../storage/storage.js'
@@ -31,10 +31,7 @@ export function notesIn(parts: readonly (string | Uint8Array)[]): string[] {
   )
 }
 
-/** Rejects if the copy does not open. */
-export async function openCopy(bytes: Uint8Array, key: CryptoKey): Promise<OpenCopy> {
-  const content = await unseal(bytes, key)
-  if (typeof content === 'string') throw new Error(`a page has put a copy that is ${content}`)
+export function openCopy(content: Content): OpenCopy {
   const { lineage, data, variables, games } = decode(content.letter) as Letter
   const machine = decodeMachine(data)
   const message = decodeMessage(variables)

@@ -1,9 +1,11 @@
 /**
  * Checks the promise of a mailbox: once `room.unsaved` is 0 and the mailbox is `current`, the box has that page's
  * writes, and so has each later visit. No `put` removes content that its copy lacks (X1), except a write that a later
- * one has replaced, or that a merge has listed.
+ * one has replaced, or that a merge has listed. With changes (X11) that holds for the copies that a reader would take.
  */
 import { readCounter } from '../../machine/counter/counter.js'
+import { Listing, type Opened } from '../../mailbox/listing.js'
+import { Packer } from '../../mailbox/packer.js'
 import { keysOf } from '../../mailbox/seal.js'
 import { reducerPrefixOf } from '../../shared/reducer-copy.js'
 import { isSameBytes } from '../../shared/same-bytes.js'
@@ -16,14 +18,18 @@ export class MailboxChecker {
   /** The notes for which a page has shown the promise. */
   readonly saved: Set<string> = new Set()
   readonly #sim: Simulation
-  /** The copies in the box, by their bytes. */
-  readonly #copies = new Map<Uint8Array, OpenCopy>()
+  /** All that the box has, by id. */
+  readonly #stored = new Map<string, Opened>()
+  /** The ids of the changes that have arrived after the end of a base. No page may count them as saved. */
+  readonly #late = new Set<string>()
+  /** The copies that a reader would take, by id. */
+  #copies = new Map<string, OpenCopy>()
 
   constructor(sim: Simulation) {
     const { world, mailbox } = sim
     this.#sim = sim
-    mailbox.onput = (bytes, removed) =>
-      world.waitFor(this.#put(bytes, removed).catch((error) => world.convict('bad-copy', String(error))))
+    mailbox.onput = (id, bytes, removed) =>
+      world.waitFor(this.#put(id, bytes, removed).catch((error) => world.convict('bad-copy', String(error))))
   }
 
   /** That page says that its notes are saved. */
@@ -41,16 +47,29 @@ export class MailboxChecker {
     if (missing) this.#sim.world.convict('false-current', `${page} lacks ${missing}, which was saved before its visit`)
   }
 
-  async #put(bytes: Uint8Array, removed: readonly Uint8Array[]): Promise<void> {
+  async #put(id: string, bytes: Uint8Array, removed: readonly string[]): Promise<void> {
     const { world, room, options, checkers } = this.#sim
-    const copy = await openCopy(bytes, (await keysOf(room, options.linkKey ?? undefined)).key)
-    checkers.mailed(copy.lineage, copy.machine)
-    for (const one of removed) {
-      const [lost] = this.#lacking(copy, this.#copies.get(one) as OpenCopy)
-      if (lost) world.convict('removed-content', `a put removes a copy with ${lost}, which its own copy lacks`)
-      this.#copies.delete(one)
+    const packer = new Packer({ outside: (work) => work }, keysOf(room, options.linkKey ?? undefined))
+    const opened = await packer.open(bytes, id)
+    if (typeof opened === 'string') throw new Error(`a page has put a copy that is ${opened}`)
+    for (const one of removed) this.#stored.delete(one)
+    await packer.join(this.#stored.set(id, opened))
+    const [listing, before] = [new Listing(this.#stored), this.#copies]
+    const heads = [...listing.heads.values()].filter((head) => typeof head !== 'string')
+    this.#copies = new Map(heads.map(({ id, content }) => [id, before.get(id) ?? openCopy(content)]))
+    const copy = this.#copies.get(id)
+    if (copy) checkers.mailed(copy.lineage, copy.machine)
+    if (!listing.stands(id)) this.#late.add(id)
+    for (const [oldId, old] of before) {
+      if (this.#copies.has(oldId) || this.#late.has(oldId)) continue
+      // A change can only be taken away by the removal of its base, and an earlier copy has to have ended it.
+      const heirs =
+        copy && (!listing.hasChanges || listing.withBehind([id]).has(oldId)) ? [copy] : [...this.#copies.values()]
+      const lacks = heirs.map((heir) => [...this.#lacking(heir, old)])
+      if (lacks.every(({ length }) => length > 0))
+        world.convict('removed-content', `a put takes away a copy with ${lacks.at(-1)}, which the box then lacks`)
     }
-    this.#copies.set(bytes, copy)
+    if (listing.hasChanges) this.promised('after a put, the box', [...this.saved])
   }
 
   *#lacking(copy: OpenCopy, old: OpenCopy): Iterable<string> {

@@ -63,8 +63,8 @@ export class SimBrowser {
   > = {}
   /** What the browser keeps of ended histories (N4, N5). */
   merges: Merges | undefined
-  /** The last sealed copy that it has seen in the room's mailbox. */
-  mailboxCopy: Uint8Array | undefined
+  /** The last sealed copies that it has seen in the room's mailbox. */
+  mailboxCopy: Uint8Array[] | undefined
   readonly marks: SimMarks = new SimMarks()
   /** What `forgetRoom` has left (N8). */
   #tombstones: readonly Tombstone[] = []

@@ -19,8 +19,8 @@ export class SimMailbox {
   readonly boxes: Map<string, Map<string, Uint8Array>> = new Map()
   /** Asked when a request arrives and when its answer leaves. With false the page gets an error in place of either. */
   passes: (request: MailboxRequest, step: 'request' | 'answer') => boolean = () => true
-  /** Called for each stored copy, with those that it has removed. */
-  onput: ((bytes: Uint8Array, removed: readonly Uint8Array[]) => void) | undefined
+  /** Called for each stored copy, with the ids of those that it has removed. */
+  onput: ((id: string, bytes: Uint8Array, removed: readonly string[]) => void) | undefined
   /** The time from a page to the server, ms. */
   delay: () => number
   readonly #world: World
@@ -42,9 +42,9 @@ export class SimMailbox {
         put: (box, id, bytes, replaces) => ask('put', () => this.#put(box, id, bytes, replaces)),
       },
       cache: {
-        read: async () => browser.mailboxCopy,
-        write: async (bytes) => {
-          browser.mailboxCopy = bytes
+        read: async () => browser.mailboxCopy ?? [],
+        write: async (copies) => {
+          browser.mailboxCopy = [...copies.values()]
         },
       },
       isOffline: () => this.#internet?.device(browser.id).line === 'offline',
@@ -58,10 +58,10 @@ export class SimMailbox {
 
   #put(name: string, id: string, bytes: Uint8Array, replaces: readonly string[]): string[] {
     const box = this.boxes.get(name) ?? new Map<string, Uint8Array>()
-    const removed = replaces.flatMap((one) => box.get(one) ?? [])
+    const removed = replaces.filter((one) => box.has(one))
     for (const one of replaces) box.delete(one)
     this.boxes.set(name, box.set(id, bytes))
-    this.onput?.(bytes, removed)
+    this.onput?.(id, bytes, removed)
     return [...box.keys()]
   }
 

@@ -18,11 +18,7 @@ const faultWithin = [0, 30, 100, 400]
 const requestsMax = 3_000
 
 export class NightMail {
-  readonly joinOptions: Pick<JoinOptions, 'partition' | 'signaling' | 'mailbox'> = {
-    partition: 'reopen',
-    signaling: 'ws://localhost/signal',
-    mailbox: mailbox('/signal'),
-  }
+  readonly joinOptions: Pick<JoinOptions, 'partition' | 'signaling' | 'mailbox'>
   readonly #sim: Simulation
   readonly #prng: Prng
   readonly #checker: MailboxChecker
@@ -36,8 +32,10 @@ export class NightMail {
   /** What a new page does by itself. */
   #begin = (notes: NightNotes): unknown => notes.work()
 
-  constructor(sim: Simulation, prng: Prng) {
+  constructor(sim: Simulation, prng: Prng, changes: boolean) {
     const { world } = sim
+    const box = mailbox('/signal', { changes })
+    this.joinOptions = { partition: 'reopen', signaling: 'ws://localhost/signal', mailbox: box }
     this.#sim = sim
     this.#prng = prng
     this.#checker = new MailboxChecker(sim)

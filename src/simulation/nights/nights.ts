@@ -16,6 +16,7 @@ import { LastingChecker } from '../checkers/lasting.js'
 import type { SimBrowser } from '../doubles/browser.js'
 import { Prng } from '../doubles/prng.js'
 import { seedCrypto } from '../doubles/seeded-crypto.js'
+import { useSmallLayers } from '../doubles/small-layers.js'
 import type { Thread } from '../doubles/thread.js'
 import { Trace } from '../doubles/trace.js'
 import { Violation } from '../doubles/world.js'
@@ -88,6 +89,8 @@ export interface NightsOptions {
   readonly reopens?: boolean
   /** All pages have a mailbox, in a week without a keeper or logouts. With `'turns'` people never meet. Default: false. */
   readonly mailbox?: boolean | 'turns'
+  /** Their mailbox has the option `changes`, and uses it although the room is small. Default: false. */
+  readonly changes?: boolean
   /** Takes the place of `replicate`, for a planted bug. */
   readonly replicate?: OpenGame
   /** Takes the place of `visit`, for a planted bug. */
@@ -112,13 +115,14 @@ export async function runNights(seed: string | number, options: NightsOptions = 
     hasKeeper,
     hasLogouts,
     options.reopens ?? false,
-    Boolean(mailbox),
+    mailbox ? { changes: options.changes ?? false } : null,
     open,
     ends,
     new Trace(print ?? null),
   )
   const { world, checkers } = week.sim
   const restoreCrypto = hasGuests || mailbox ? seedCrypto(world.prng.fork('crypto')) : null
+  const restoreSizes = options.changes ? useSmallLayers(new Prng(`layers of ${seed}`)) : null
   let unmerged = 0
   try {
     await (mailbox === 'turns' ? week.takeTurns() : week.live())
@@ -128,6 +132,7 @@ export async function runNights(seed: string | number, options: NightsOptions = 
     if (!(error instanceof Violation)) world.convict('harness', String((error as Error).stack))
   } finally {
     restoreCrypto?.()
+    restoreSizes?.()
   }
   return {
     violation: world.violation?.message ?? null,
@@ -172,7 +177,7 @@ class Week {
     hasKeeper: boolean,
     hasLogouts: boolean,
     reopens: boolean,
-    hasMailbox: boolean,
+    box: { readonly changes: boolean } | null,
     open: OpenGame | null,
     ends: GuestEnds | null,
     trace: Trace,
@@ -196,7 +201,7 @@ class Week {
     )
     this.sim = sim
     this.#visits = reopens ? new NightVisits(sim, new Prng(`visits of ${seed}`)) : null
-    this.mail = hasMailbox ? new NightMail(sim, new Prng(`mail of ${seed}`)) : null
+    this.mail = box && new NightMail(sim, new Prng(`mail of ${seed}`), box.changes)
     this.checker = new LastingChecker(sim)
     this.#writes = new NightWrites(sim.world, this.checker, prng, reopens || !open)
     this.games = open && new NightGames(sim.world, new Prng(`game of ${seed}`), open, ends !== null)

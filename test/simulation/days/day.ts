@@ -3,6 +3,7 @@ import { createSecret, type JoinOptions, type Room } from '../../../src/index.js
 import { type Mailbox, mailbox } from '../../../src/mailbox/index.js'
 import type { Prng } from '../../../src/simulation/doubles/prng.js'
 import { seedCrypto } from '../../../src/simulation/doubles/seeded-crypto.js'
+import { useSmallLayers } from '../../../src/simulation/doubles/small-layers.js'
 import { Trace } from '../../../src/simulation/doubles/trace.js'
 import { World } from '../../../src/simulation/doubles/world.js'
 import type { Figures } from './figures.js'
@@ -14,7 +15,7 @@ import { Town } from './town.js'
 export interface DayOptions {
   /** The option of `join`. Default: `'2027-01'`. */
   readonly defaults?: string | undefined
-  /** The second argument of `mailbox`. */
+  /** The second argument of `mailbox`. With `changes`, also a small room has them. */
   readonly box?: Readonly<Record<string, unknown>> | undefined
   /** The number of people, from 2 to 5. Default: the seed chooses 2 or 3. */
   readonly party?: number | undefined
@@ -49,6 +50,7 @@ export async function runDay(seed: number | string, options: DayOptions = {}): P
   if (!Number.isInteger(party) || party < 2 || party > names.length)
     throw new RangeError(`party: expected 2 to ${names.length} people, got ${party}`)
   const restore = seedRandomness(world.prng.fork('crypto'))
+  const restoreSizes = box?.['changes'] ? useSmallLayers(world.prng.fork('layers')) : null
   try {
     const secret = await createSecret('trip')
     const open: (where: string, options?: never) => Mailbox = mailbox
@@ -68,6 +70,7 @@ export async function runDay(seed: number | string, options: DayOptions = {}): P
     return resultOf(town, commandOf(seed, options))
   } finally {
     restore()
+    restoreSizes?.()
   }
 }
 
