@@ -28,8 +28,8 @@ export class Marks {
     this.#store = store
     this.#changed = changed
     this.#key = store.claim()
-    store.watch(() => void this.#read())
-    void this.#read()
+    store.watch(() => void this.read())
+    void this.read()
   }
 
   get isRead(): boolean {
@@ -96,7 +96,6 @@ export class Marks {
     this.#key = this.#store.claim()
     this.#own = null
     if (isSuspended) this.#store.release()
-    else void this.#read()
   }
 
   /** The room has ended, so another page may adopt the mark. Unless `isClosed`, later work is still marked. */
@@ -105,7 +104,8 @@ export class Marks {
     else this.#store.release()
   }
 
-  async #read(): Promise<void> {
+  /** Never rejects. */
+  async read(): Promise<void> {
     const read = ++this.#reads
     const stored = await this.#store.read().catch(() => this.#stored ?? { isTracked: false, marks: [] })
     if (read !== this.#reads) return

@@ -160,6 +160,8 @@ export class PageMailbox implements OpenMailbox {
     peer.onpeerchange(() => {
       if (peer.suspended) sendSealed()
       if (peer.suspended !== wasSuspended && !connection.ended) this.saving.marks.renew(peer.suspended)
+      // Before this life, `forget()` or another tab may have changed the marks.
+      if (!peer.suspended && !connection.ended) void this.saving.marks.read()
       wasSuspended = peer.suspended
     })
     connection.listen({

@@ -4,7 +4,7 @@ import { forget, UnsentWorkError } from '../index.js'
 import { doublesOf } from '../testing/doubles.js'
 import type { MemoryPage } from '../testing/page.js'
 import { ComityProvider } from '../yjs/index.js'
-import { hasUnsentWork, observeSaving } from './index.js'
+import { hasUnsentWork, mailbox, observeSaving } from './index.js'
 import { planTrip, TestStorage } from './test-trip.js'
 
 const password = 'hunter2-hunter2'
@@ -194,6 +194,18 @@ describe('[X8] the stored mark', () => {
     ])
     await expect(hasUnsentWork('trip', { secret: 'cut' })).rejects.toMatchObject({ name: 'RoomAuthError' })
     await expect(hasUnsentWork(7 as never)).rejects.toThrow(TypeError)
+  })
+
+  it('is clear after saved in a visit that has begun during a forget', async () => {
+    const { enter, reach, secret, done, isUnsent, until, storage } = await plan()
+    const ann = await enter('ann')
+    await reach(ann, 'saved')
+    await done(ann.room.leave())
+    void ann.page.forget('trip', { secret, ifSaved: true })
+    const options = { defaults: '2027-01', secret, signaling: '/signal', mailbox: mailbox(storage) } as const
+    const room = await done(ann.page.join('trip', options))
+    await until(() => observeSaving(room).current.state === 'saved')
+    expect(await isUnsent('ann')).toBe(false)
   })
 
   it('is never clear wrongly, at whichever instant of a busy time the browser is killed', async () => {
