@@ -149,6 +149,16 @@ describe('[X10] a page that is cut off writes a draft', () => {
     expect(next.took).toBeLessThan(7_000)
   })
 
+  it('her call goes on as soon as the network is back, also after a minute of failed reads', async () => {
+    const { ann, network, doubles, done } = await afterLoss('opens the app, and has left last', 'offline')
+    const seat = takeSeat(ann)
+    await network.advance(60_000)
+    network.goOnline('ann')
+    const from = doubles.world.now
+    expect(await done(seat)).toBe(true)
+    expect(doubles.world.now - from).toBeLessThan(2_000)
+  })
+
   it('a decision that is aborted while it waits never takes effect', async () => {
     const { ann, network, done } = await afterLoss('is alone', 'offline')
     await ann.set('note', 1)

@@ -79,7 +79,7 @@ export class PageMailbox implements OpenMailbox {
       begun: (hasSlept) => {
         this.#visits += 1
         this.#outage.begin()
-        this.#retryAt = 0
+        this.#retryAt = this.#failures = 0
         this.#sender.changed()
         this.#witness?.begun(hasSlept)
       },
@@ -203,7 +203,10 @@ export class PageMailbox implements OpenMailbox {
     while (!connection.ended && (this.#isWoken || at <= this.#now)) {
       this.#isWoken = false
       this.#show()
+      const visits = this.#visits
       at = await this.#step().catch((error) => this.#failed(error))
+      // A visit has begun meanwhile, and owes no pause to a failure from before it.
+      if (visits !== this.#visits) at = this.#retryAt = 0
     }
     this.#isRunning = false
     this.#show()
