@@ -9,8 +9,9 @@ import { createNodeRooms } from '../node/rooms.js'
 import { replicate } from '../reducer/index.js'
 import { createSignalingServer, type SignalingServerOptions } from '../signaling/index.js'
 import { ComityProvider } from '../yjs/index.js'
-import { type MailboxStorage, mailbox, observeMailbox } from './index.js'
-import { TestStorage } from './test-trip.js'
+import { httpStorage } from './http.js'
+import { mailbox, observeMailbox } from './index.js'
+import { keysOf } from './seal.js'
 
 const rules = { initial: [] as string[], reduce: (moves: string[], move: string) => [...moves, move] }
 const slow = { timeout: 60_000 }
@@ -18,11 +19,11 @@ const slow = { timeout: 60_000 }
 /** A server on loopback. Ann and then Ben have worked, each alone. */
 async function afterTwoVisits() {
   const folder = mkdtempSync(joinPath(tmpdir(), 'comity-hand-over-'))
-  const box = new TestStorage()
+  const boxes = { directory: joinPath(folder, 'boxes') }
   const endings: (() => unknown)[] = []
   const start = (more: SignalingServerOptions) =>
     createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0, ...more })
-  let server = await start({})
+  let server = await start({ mailbox: boxes })
   onTestFinished(async () => {
     for (const end of endings.reverse()) await end()
     await server.close()
@@ -30,9 +31,9 @@ async function afterTwoVisits() {
     rmSync(folder, { recursive: true })
   })
 
-  async function enter(name: string, where: MailboxStorage | string | null = box) {
+  async function enter(name: string, hasMailbox = true) {
     const options = { signaling: server.url, webrtc: false, partition: 'reopen', linger: 0 } as const
-    const more = { directory: joinPath(folder, name), mailbox: where ? mailbox(where) : undefined }
+    const more = { directory: joinPath(folder, name), mailbox: hasMailbox ? mailbox(server.url) : undefined }
     const room = await createNodeRooms().join('trip', { ...options, ...more })
     endings.push(() => room.leave())
     const open = async (document: string) => {
@@ -59,7 +60,7 @@ async function afterTwoVisits() {
 
   /** A page without a mailbox can only have it from the keeper. */
   async function expectAllKept(nextTicket: number) {
-    const { room, open, ticket, values } = await enter('inspector', null)
+    const { room, open, ticket, values } = await enter('inspector', false)
     expect(await ticket()).toBe(nextTicket)
     expect(await values()).toEqual([1, 1])
     expect([String(await open('ann')), String(await open('ben'))]).toEqual(['by ann', 'by ben'])
@@ -67,21 +68,22 @@ async function afterTwoVisits() {
     await until(() => expect([game.current, variable.current]).toEqual([['ann', 'ben'], 1]))
   }
 
-  async function addKeeper() {
+  async function addKeeper(hasBoxes = true) {
     const port = Number(new URL(server.url).port)
+    const keep = { directory: joinPath(folder, 'kept'), log: () => {} }
     await server.close()
-    server = await start({ port, keep: { directory: joinPath(folder, 'kept'), log: () => {} } })
+    server = await start({ port, keep, ...(hasBoxes && { mailbox: boxes }) })
     return server
   }
 
+  const listed = async () => httpStorage({ url: server.url, address: 'trip' }).list((await keysOf('trip')).box)
+  /** Resolves when the keeper has both documents, and the box has only these copies again. */
+  const handedOver = (ids: string[]) =>
+    until(async () => expect([server.metrics().keptDocuments, await listed()]).toEqual([2, ids]))
+
   await (await work('ann')).room.leave()
   const ben = await work('ben')
-  return { box, ben, enter, addKeeper, expectAllKept }
-}
-
-/** Resolves when the keeper has both documents, and the box has only its copies again. */
-function handedOver(server: { metrics(): { keptDocuments?: number } }, box: TestStorage, ids: string[]) {
-  return until(() => expect([server.metrics().keptDocuments, [...box.copies.keys()]]).toEqual([2, ids]))
+  return { listed, handedOver, ben, enter, addKeeper, expectAllKept }
 }
 
 it.each([
@@ -89,30 +91,32 @@ it.each([
   ['a stale browser', 'ann'],
   ['the last visitor', 'ben'],
 ])('[X12] a new keeper gets the whole box from %s', slow, async (_, name) => {
-  const { box, ben, enter, addKeeper, expectAllKept } = await afterTwoVisits()
+  const { listed, handedOver, ben, enter, addKeeper, expectAllKept } = await afterTwoVisits()
   await ben.room.leave()
-  const [ids, server] = [[...box.copies.keys()], await addKeeper()]
+  const ids = await listed()
+  await addKeeper()
   const { room, ticket, kept } = await enter(name)
   expect(await ticket()).toBe(3)
   await kept()
-  await handedOver(server, box, ids)
+  await handedOver(ids)
   expect(observeMailbox(room).current).toEqual({ state: 'unused' })
   await room.leave()
   await expectAllKept(4)
 })
 
 it('[X12] a page that is open while the server gets its keeper hands the documents over', slow, async () => {
-  const { box, ben, addKeeper, expectAllKept } = await afterTwoVisits()
-  const [ids, server] = [[...box.copies.keys()], await addKeeper()]
-  await handedOver(server, box, ids)
+  const { listed, handedOver, ben, addKeeper, expectAllKept } = await afterTwoVisits()
+  const ids = await listed()
+  await addKeeper()
+  await handedOver(ids)
   await ben.room.leave()
   await expectAllKept(3)
 })
 
 it('[X12] a later visitor finishes a hand-over, and nobody repeats it', slow, async () => {
-  const { box, ben, enter, addKeeper, expectAllKept } = await afterTwoVisits()
+  const { listed, handedOver, ben, enter, addKeeper, expectAllKept } = await afterTwoVisits()
   await ben.room.leave()
-  const [ids, server] = [[...box.copies.keys()], await addKeeper()]
+  const [ids, server] = [await listed(), await addKeeper()]
   const { keepers } = peerOf(ben.room).documents
   const request = vi.spyOn(Object.getPrototypeOf(keepers) as typeof keepers, 'request')
   request.mockImplementationOnce(() => new Promise(() => {}))
@@ -122,7 +126,7 @@ it('[X12] a later visitor finishes a hand-over, and nobody repeats it', slow, as
   expect(server.metrics().keptDocuments).toBe(0)
 
   const dan = await enter('dan')
-  await handedOver(server, box, ids)
+  await handedOver(ids)
   await dan.room.leave()
   request.mockClear()
   const eve = await enter('eve')
@@ -133,24 +137,26 @@ it('[X12] a later visitor finishes a hand-over, and nobody repeats it', slow, as
 })
 
 it('[X12] a box that a kept room has never used sets nothing back', slow, async () => {
-  const { box, ben, enter, addKeeper } = await afterTwoVisits()
+  const { listed, ben, enter, addKeeper } = await afterTwoVisits()
   await ben.room.leave()
   await addKeeper()
-  const first = await enter('cat', null)
+  const first = await enter('cat', false)
   await first.kept()
   await first.room.store.set('ben', 2)
   await first.room.leave()
-  const [server, { put }] = [await addKeeper(), box.calls]
+  const ids = await listed()
+  await addKeeper()
   for (const [i, name] of ['dan', 'eve'].entries()) {
     const { room, open, ticket, values } = await enter(name)
     expect([await ticket(), await values()]).toEqual([i + 1, [undefined, 2]])
     expect(String(await open('ann'))).toBe('')
     await room.leave()
   }
-  expect(box.calls.put).toBe(put)
+  expect(await listed()).toEqual(ids)
 
+  await addKeeper(false)
   const warn = vi.spyOn(console, 'warn')
-  const { room } = await enter('fay', server.url)
+  const { room } = await enter('fay')
   await room.leave()
   expect(warn).not.toHaveBeenCalled()
 })
