@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Doc } from 'yjs'
+import { peerOf } from '../client/entry-peer.js'
+import type { PagePeer } from '../client/page/peer.js'
 import { serveGuests } from '../guests/index.js'
 import { contentOf } from '../react/content.js'
 import { replicate } from '../reducer/index.js'
@@ -199,4 +201,23 @@ it('[X1] RoomProvider takes an inline mailbox for the same option, unless its ad
     contentOf({ mailbox: mailbox(url) }, 'state'),
   )
   expect([first === second, first === other]).toEqual([true, false])
+})
+
+describe('[X3] a person who has only read', () => {
+  it('goes on from a later copy with her first worker, although her log is longer', async () => {
+    const { visit, open, until, done } = await planTrip()
+    const ticket = (name: string) => visit(name, ({ room }) => done(room.counter('tickets').add(1)))
+    await ticket('ann')
+    for (let i = 0; i < 4; i++) await visit('ann', ({ store }) => store())
+    expect(await ticket('ben')).toBe(2)
+
+    const { room, saved, crash } = await open('ann')
+    let restarts = 0
+    ;(peerOf(room) as PagePeer).onpeerchange(() => restarts++)
+    await until(() => room.status === 'ready')
+    expect([restarts, await done(room.counter('tickets').add(1)), room.unmerged.current]).toEqual([0, 3, []])
+    await saved()
+    await crash()
+    expect(await ticket('ben')).toBe(4)
+  })
 })

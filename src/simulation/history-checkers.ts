@@ -1,4 +1,5 @@
 import { savedStateOf } from '../host/carry/ended-store.js'
+import { baseOf } from '../host/history/raised-base.js'
 import type { MachineState } from '../machine/machine.js'
 import type { Lineage } from '../storage/storage.js'
 import { LogChecker } from './checkers/log.js'
@@ -62,10 +63,16 @@ export class CheckersByHistory {
   #open(record: HostRecord, { foundation, forkId }: Lineage): HistoryCheckers {
     if (this.#byLineage.size === 0) return this.main
     if (!foundation) return this.#create()
-    const place = placeOf(record.host.machine, foundation.index - 1, foundation.previousTerm, forkId)
+    const base = baseOf(foundation)
+    const place = placeOf(record.host.machine, base.index, base.term, forkId)
     const mailed = this.#byLineage.get(this.#mailed.get(place) ?? '')
-    if (mailed && record.host.status.firstIndex >= foundation.index)
-      return this.#create(mailed.log.split(foundation.index - 1, []))
+    if (mailed && record.host.status.firstIndex >= foundation.index) {
+      // A gap leaves the machine as empty entries would.
+      const { term, time } = mailed.log.entryAt(base.index) ?? { term: base.term, time: 0 }
+      const length = foundation.index - 1 - base.index
+      const gap = Array.from({ length }, (_, i) => ({ type: 'noop', term, time, index: base.index + 1 + i }) as const)
+      return this.#create(mailed.log.split(base.index, gap))
+    }
     const saver = this.#saverOf(record, foundation.index - 1)
     if (saver) {
       const [{ host }, { log }] = saver

@@ -12,6 +12,7 @@ import {
   partsAt,
   yieldsTo,
 } from './compare.js'
+import { raisedTerm } from './raised-base.js'
 
 const founding = (roomId: string): Lineage => ({ roomId, epoch: 0, forkId: '' })
 /** A fork that left the founding after entry 9 of term 3. */
@@ -324,6 +325,16 @@ describe('[N3] the index at which two histories part', () => {
   it('is the one that the claim names, even if its peer has changed to another fork since', () => {
     const { claim } = forked(at(5, 3), 'f')
     expect(partsAt(room, { lineage: forked(at(9, 4), 'f', 'g').lineage, claim }, log)).toBe(6)
+  })
+
+  it('[X3] lies before the gap of a fork that has raised its index', () => {
+    const plain = forked(at(6, 4), 'f')
+    const foundation = { term: 9, index: 30, previousTerm: raisedTerm(at(6, 4)) as number, members: 1 }
+    const raised = { ...plain, lineage: { ...plain.lineage, foundation } }
+    const longer = forked(at(9, 4), 'g')
+    expect([partsAt(room, raised, log), partsAt(raised, room, log)]).toEqual([7, 7])
+    expect([partsAt(longer, raised, log), partsAt(raised, longer, log)]).toEqual([7, 7])
+    expect([raisedTerm(at(1, 2 ** 20)), raisedTerm(at(2 ** 32, 1))]).toEqual([null, null])
   })
 
   it('is 1 if the shared part of the log is compacted', () => {

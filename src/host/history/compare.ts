@@ -10,6 +10,7 @@
 import type { Branch } from '../../machine/command.js'
 import { type EntryId, noEntry } from '../../raft/entry.js'
 import type { Lineage } from '../../storage/storage.js'
+import { baseOf } from './raised-base.js'
 
 /** What one history has agreed on, as one of its peers tells it. */
 export interface HistoryClaim {
@@ -178,5 +179,5 @@ function basesOf({ lineage: { foundation, forkId }, claim: { branches } }: Histo
   if (!fork) return []
   // Of earlier forks only the last command is known.
   if (!foundation || fork.forkId !== forkId) return [fork.lastCommand]
-  return [{ term: foundation.previousTerm, index: foundation.index - 1 }, fork.lastCommand]
+  return [baseOf(foundation), fork.lastCommand]
 }

@@ -5,12 +5,13 @@
 import type { EndedStore, MergeRecords } from '../../contract/merges.js'
 import type { Instruction } from '../../machine/command.js'
 import { encodeInstruction } from '../../machine/instruction.js'
-import { decodeMachine } from '../../machine/machine.js'
+import { decodeMachine, encodeMachine } from '../../machine/machine.js'
 import { baseAt, tokensPerSecond } from '../../machine/token-base.js'
 import type { Lineage } from '../../storage/storage.js'
 import { savedStateOf } from '../carry/ended-store.js'
 import { keepTies } from '../carry/ties.js'
 import type { HostContext } from '../context.js'
+import { raisedTerm } from './raised-base.js'
 
 /**
  * Replaces this peer's log by the saved state, and makes it the only voter. The caller has to store the returned
@@ -28,28 +29,36 @@ export function forkSaved(
   return forkState(context, { ...ended, ...ended.state }, records, randomText, isGone)
 }
 
-/** The same for any encoded machine that reaches further than the log. `isGone`: whether that peer's session ends. */
+/**
+ * The same for any encoded machine. One that does not reach further than the log has to fit `raisedTerm`.
+ * `isGone`: whether that peer's session ends. `tokenFloor`: the highest token that the replaced log may have granted.
+ */
 export function forkState(
   { raft, self, now, abilities }: HostContext,
-  ended: Pick<EndedStore, 'lineage' | 'ties'> & NonNullable<EndedStore['state']>,
+  ended: Pick<EndedStore, 'lineage' | 'ties'> & { readonly data: Uint8Array },
   records: MergeRecords | undefined,
   randomText: () => string,
   isGone: (peerId: string) => boolean,
+  tokenFloor = 0,
 ): Lineage {
-  const { index, data } = ended
-  const { appliedTerm: previousTerm, clusterTime: time, sessions } = decodeMachine(data, abilities.canApply)
+  const machine = decodeMachine(ended.data, abilities.canApply)
+  const { appliedTerm, appliedIndex, clusterTime: time, sessions } = machine
+  const index = Math.max(appliedIndex, raft.lastIndex + 1)
+  const isRaised = index > appliedIndex
+  const data = isRaised ? encodeMachine({ ...machine, appliedIndex: index }) : ended.data
+  const previousTerm = (isRaised && raisedTerm({ term: appliedTerm, index: appliedIndex })) || appliedTerm
   const incarnations = { [self.peerId]: self.incarnation }
   const configuration = { voters: [self.peerId], outgoing: [], learners: [], learnersNext: [], incarnations }
   // One more than the term of a promised vote (M2).
-  const term = Math.max(raft.term, previousTerm) + 2
+  const term = Math.max(raft.term, appliedTerm) + 2
   // A core that still names a leader takes no snapshot.
   raft.joinFork({ term, index: index + 1 })
-  raft.adoptSnapshot({ meta: { term: previousTerm, index, time, configuration }, data })
+  raft.adoptSnapshot({ meta: { term: appliedTerm, index, time, configuration }, data })
   const foundation = { ...raft.fork(term), previousTerm, members: 1 }
 
   const forkId = randomText()
   const epoch = ended.lineage.epoch + 1
-  const seconds = Math.floor(baseAt(now.wall) / tokensPerSecond)
+  const seconds = Math.max(Math.floor(baseAt(now.wall) / tokensPerSecond), Math.ceil(tokenFloor / tokensPerSecond))
   const instructions: Instruction[] = [{ type: 'fork', epoch, forkId, seconds, members: 1 }]
   for (const { peerId, incarnation } of sessions.values())
     if (isGone(peerId)) instructions.push({ type: 'close', peerId, incarnation })

@@ -25,6 +25,7 @@ import { newest } from '../carry/listing.js'
 import { endedStoreOf } from '../carry/taken-along.js'
 import { tiesToKeep } from '../carry/ties.js'
 import { partsAt } from '../history/compare.js'
+import { raisedTerm } from '../history/raised-base.js'
 import { forkState } from '../history/saved-fork.js'
 import type { HostParts } from '../parts.js'
 import { sameLineage } from '../wire/frame.js'
@@ -308,11 +309,13 @@ export class Mail {
       this.#rivalUntil ??= now.monotonic + rivalWithin
       if (now.monotonic < this.#rivalUntil) return true
     }
-    const { appliedIndex: index, roomId } = best.machine
-    const isNext = roomId === own.roomId && descends(best.machine, own) && index > raft.lastIndex
+    const { appliedIndex: index, appliedTerm: term, roomId } = best.machine
+    const hasBase = index > raft.lastIndex || raisedTerm({ term, index }) !== null
+    const isNext = roomId === own.roomId && descends(best.machine, own) && hasBase
     if (isEmpty || (isNext && !pageSide.page.hasSession)) {
       inherited.applied(Number.POSITIVE_INFINITY)
-      history.forkedSaved(forkState(context, { ...best, index }, options.merges, options.randomText, () => true))
+      const tokenFloor = own.tokenBase + raft.lastIndex
+      history.forkedSaved(forkState(context, best, options.merges, options.randomText, () => true, tokenFloor))
       this.#heads.shift()
       this.#logged = undefined
       if (lookout?.isLooking) lookout.end()
