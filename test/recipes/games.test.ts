@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest'
-import type { JoinOptions, Room } from '../../src/index.js'
+import { createSecret, type JoinOptions, type Room } from '../../src/index.js'
+import { mailbox } from '../../src/mailbox/index.js'
 import { replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
 import { everyNth } from '../thorough.js'
@@ -88,48 +89,69 @@ it('the lobby starts without a person who has left, and a player who reloads is 
   expect(again.play.mock.calls).toEqual(ben.play.mock.calls)
 })
 
-/** A page with the party recipe, or with a later release of it that gives five times the points. */
-async function party(network: TestNetwork, user: string, isDeployed = false) {
+const secret = await createSecret('party')
+
+/** A page with the party recipe. `isDeployed`: a later release of it, which gives five times the points. */
+async function party(network: TestNetwork, user: string, { isDeployed = false, hasMailbox = true } = {}) {
   const [tab, draw, showBanner, showError] = [network.page(user), vi.fn(), vi.fn(), vi.fn()]
   const join = (name: string, options: JoinOptions) => tab.join(name, { ...options, user })
   const block = blockOf(reference, "'party'")
-  const text = block.text.replace('version = 1', 'version = 2').replace('{ 1: 1_000 }', '{ 1: 1_000, 2: 5_000 }')
-  const given = { join, replicate, draw, showBanner, showError }
-  const answer = await evaluate<(text: string) => Promise<void>>(
-    isDeployed ? { ...block, text } : block,
-    given,
-    'answer',
-  )
+  let { text } = block
+  if (isDeployed) text = text.replace('version = 1', 'version = 2').replace('{ 1: 1_000 }', '{ 1: 1_000, 2: 5_000 }')
+  if (!hasMailbox) text = text.replace("mailbox: mailbox('/signal')", "partition: 'continue', continueAfter: 2_000")
+  const given = { join, mailbox, secret, replicate, draw, showBanner, showError }
+  const answer = await evaluate<(text: string) => Promise<void>>({ ...block, text }, given, 'answer')
   return { tab, answer, draw, showBanner, showError, state: () => draw.mock.lastCall?.[0] }
 }
 
-it('a party goes on while most phones are locked, and counts a late answer', async () => {
-  await using network = createNetwork()
-  const open = (user: string) => party(network, user)
-  const points = expect.any(Number)
-  const [ada, ben, cy] = [await open('Ada'), await open('Ben'), await open('Cy')]
-  await network.settle()
-  for (const { tab } of [ada, ben]) tab.freeze(8_000)
-  void cy.answer('seven')
-  await network.advance(6_000)
-  expect(cy.draw).toHaveBeenLastCalledWith(
-    expect.objectContaining({ online: ['Cy'], round: 1, answers: [{ Cy: ['seven', points] }] }),
-  )
-  expect(cy.showBanner.mock.calls).toEqual(expect.arrayContaining([['Looking for the others…']]))
-  await ada.answer('six')
-  await network.advance(6_000)
-  for (const { draw, showBanner, showError } of [ada, ben, cy]) {
-    expect(draw.mock.lastCall?.[0]).toMatchObject({
-      round: 1,
-      answers: [{ Ada: ['six', points], Cy: ['seven', points] }],
-    })
-    expect([showBanner.mock.lastCall?.[0] ?? '', showError.mock.calls]).toEqual(['', []])
-  }
-})
+it.each([true, false])(
+  'a party goes on while most phones are locked, and counts a late answer (mailbox: %s)',
+  async (hasMailbox) => {
+    await using network = createNetwork()
+    const open = (user: string) => party(network, user, { hasMailbox })
+    const points = expect.any(Number)
+    const [ada, ben, cy] = [await open('Ada'), await open('Ben'), await open('Cy')]
+    await network.settle()
+    for (const { tab } of [ada, ben]) tab.freeze(8_000)
+    void cy.answer('seven')
+    await network.advance(6_000)
+    expect(cy.draw).toHaveBeenLastCalledWith(
+      expect.objectContaining({ online: ['Cy'], round: 1, answers: [{ Cy: ['seven', points] }] }),
+    )
+    expect(cy.showBanner.mock.calls).toEqual(expect.arrayContaining([['Looking for the others…']]))
+    await ada.answer('six')
+    await network.advance(6_000)
+    for (const { draw, showBanner, showError } of [ada, ben, cy]) {
+      expect(draw.mock.lastCall?.[0]).toMatchObject({
+        round: 1,
+        answers: [{ Ada: ['six', points], Cy: ['seven', points] }],
+      })
+      expect([showBanner.mock.lastCall?.[0] ?? '', showError.mock.calls]).toEqual(['', []])
+    }
+  },
+)
 
-it('a phone that plays on alone keeps its points through a deploy and a merge, and the others keep their round', async () => {
+it('the answer of a phone without a network waits, and counts when the phone is back', async () => {
   await using network = createNetwork()
   const [ada, ben, cy] = [await party(network, 'Ada'), await party(network, 'Ben'), await party(network, 'Cy')]
+  await network.advance(3_000)
+  network.goOffline('Cy')
+  await network.advance(7_000)
+  const settled = vi.fn()
+  void cy.answer('late').then(settled)
+  await Promise.all([ada.answer('one'), ben.answer('two')])
+  await network.advance(15_000)
+  expect([settled.mock.calls, ada.state().round]).toEqual([[], 1])
+  network.goOnline('Cy')
+  await network.advance(15_000)
+  for (const { state } of [ada, ben, cy]) expect(Object.keys(state().answers[0]).sort()).toEqual(['Ada', 'Ben', 'Cy'])
+  expect([settled.mock.calls.length, cy.showError.mock.calls]).toEqual([1, []])
+})
+
+it('without a mailbox, a phone that plays on alone keeps its points through a deploy and a merge, and the others keep their round', async () => {
+  await using network = createNetwork()
+  const open = (user: string, isDeployed = false) => party(network, user, { isDeployed, hasMailbox: false })
+  const [ada, ben, cy] = [await open('Ada'), await open('Ben'), await open('Cy')]
   await network.settle()
   network.partition(['Cy'])
   await network.advance(7_000)
@@ -142,10 +164,10 @@ it('a phone that plays on alone keeps its points through a deploy and a merge, a
     tab.close()
     await network.advance(1_000)
   }
-  const again = [await party(network, 'Ada', true), await party(network, 'Ben', true)]
+  const again = [await open('Ada', true), await open('Ben', true)]
   await again[0]?.answer('new')
   network.heal()
-  again.push(await party(network, 'Cy', true))
+  again.push(await open('Cy', true))
   await network.advance(8_000)
   expect([round, answers[1].Cy[1]]).toEqual([3, expect.toSatisfy((points: number) => points > 900)])
   for (const { state } of again) {

@@ -18,7 +18,7 @@ export { blockOf } from './blocks.js'
 export type Given = Readonly<Record<string, unknown>>
 
 /** The options that the guide assumes for each sample. */
-export const guideOptions = { defaults: '2027-01' } as const
+export const guideOptions = { defaults: '2027-02' } as const
 
 /** The places of the blocks that have run. */
 const ran = new Set<string>()

@@ -1,4 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { observeSaving } from '../../src/mailbox/index.js'
+import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { createNetwork } from '../../src/testing/index.js'
 import {
@@ -108,12 +110,17 @@ it('a spectator gives up its vote, and takes it again', async () => {
   expect(showVote.mock.calls).toEqual([[false], [true]])
 })
 
-it('says "Saving…" until a write has settled', async () => {
-  const { story, a } = await threeTabs('saving')
-  const shown: string[] = []
-  await story.run(a, blockOf('docs/guide/room.md', 'room.unsaved'), { show: (text: string) => shown.push(text) })
-  await story.settle(a.page.room.store.set('k', 1))
-  expect(shown).toEqual(['', 'Saving…', ''])
+it('says "Saved" only once the mailbox has a write', async () => {
+  const { enter, network, until } = await planWitnessedTrip()
+  const [{ room, set }, show] = [await enter('ann'), vi.fn()]
+  const shows = (text: string) => until(() => show.mock.lastCall?.[0] === text)
+  await evaluate(blockOf('docs/guide/room.md', 'observeSaving'), { room, observeSaving, show })
+  await shows('Saved')
+  await set('k', 1)
+  for (const text of ['Saving…', 'Saved']) await shows(text)
+  network.cutMailbox()
+  await set('k', 2)
+  await shows('Saved on this device')
 })
 
 itRunsEveryBlock(manual)
