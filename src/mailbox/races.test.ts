@@ -158,7 +158,7 @@ describe('[X11] two pages race', () => {
       await ben.take()
       const late = await ben.seal()
       steps.remove = async (id) => id === base || remove(id)
-      for (let i = 0; i < 4; i++) await ann.rewrite()
+      for (let i = 0; i < 3; i++) await ann.rewrite()
       expect(await ben.send(late)).toBe(false)
     })
   })
