@@ -85,6 +85,10 @@ export class SignalingSwitch {
     void this.#ask('/signaling', 'GET')
   }
 
+  get isRunning(): boolean {
+    return this.#shown === true
+  }
+
   async #ask(path: string, method: 'GET' | 'POST'): Promise<void> {
     try {
       const response = await fetch(path, { method, cache: 'no-store' })

@@ -13,7 +13,7 @@ import { takeInvitation } from './pairing/address.js'
 import { Devices } from './pairing/devices.js'
 import { Panel } from './panel.js'
 import { chip, claimPerson, Directory, type Person } from './person.js'
-import { connectRecovery } from './recovery.js'
+import { connectRecovery, decideWithoutServer } from './recovery.js'
 import { type Describe, listUnmerged, tellOfResets } from './reset-notice.js'
 import { roomBehind } from './room-link.js'
 import { StatusLine } from './status-line.js'
@@ -60,8 +60,8 @@ export async function openRoomPage(content: Content): Promise<void> {
   const status = new StatusLine(pause, needsMajority, partition === 'continue')
   const directory = new Directory()
   const log = new EventLog(directory)
-  if (hasServer) new SignalingSwitch(log, status)
-  else status.hint('Pair a device that has it.')
+  const server = hasServer ? new SignalingSwitch(log, status) : null
+  if (!server) status.hint('Pair a device that has it.')
   const devices = new Devices(log, status)
   const links = connectLinksSwitch()
   const self = await claimPerson()
@@ -85,7 +85,7 @@ export async function openRoomPage(content: Content): Promise<void> {
       until: 'local',
       warnOfUnsaved: true,
       partition,
-      ...(hasServer && { mailbox: mailbox(signalingUrl) }),
+      ...(hasServer && { defaults: '2027-02', mailbox: mailbox(signalingUrl) }),
       onWaiting: (why) => status.wait(why),
     })
   } catch (error) {
@@ -108,7 +108,8 @@ export async function openRoomPage(content: Content): Promise<void> {
   inviteWhileAlone(room)
   if (needsMajority) tellOfResets(room, log, () => status.missing)
   if (describe) listUnmerged(room, log, describe)
-  if (needsMajority && partition !== 'continue') connectRecovery({ room, directory, log })
+  if (needsMajority && partition !== 'continue') connectRecovery({ room, directory, log, server })
+  if (server) decideWithoutServer(room, server)
   devices.connect(room, invitation)
   connectFaults({ room, log, finish })
 }

@@ -51,7 +51,12 @@ export class StatusLine {
       this.render()
     })
     room.addEventListener('leaderchange', () => this.render())
-    room.members.subscribe(() => this.render())
+    room.members.subscribe((members) => {
+      // A page that is cut off can go on before the room has named a missing member.
+      const away = members.filter(({ connected, self }) => !connected && !self).map(({ peerId }) => peerId)
+      if (room.status === 'joining' && away.length > 0) this.#missing = away
+      this.render()
+    })
   }
 
   /** The room says why it is not ready. */

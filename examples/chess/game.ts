@@ -25,9 +25,9 @@ export interface Listeners {
 export async function openTable(invitation: string | null, { onWaiting, onError }: Listeners): Promise<Table> {
   const secret = invitation ?? (await createSecret('chess'))
   const room = await join('chess', {
-    defaults: '2027-01', // `join` resolves at once, and the room opens for a player who comes alone
+    defaults: '2027-02', // `join` resolves at once, and a player goes on while the other one is away
     signaling: SIGNALING_URL,
-    mailbox: mailbox(SIGNALING_URL), // the server keeps a sealed copy, so the players can move in turn
+    mailbox: mailbox(SIGNALING_URL), // the server keeps an encrypted copy, so the players need not be online together
     secret,
     create: invitation === null, // an invited page never founds an empty room
     role: 'learner', // a spectator has no vote, so the game goes on while it sleeps

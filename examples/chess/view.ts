@@ -38,10 +38,6 @@ for (const wish of ['undo', 'draw', 'rematch'] as const) byId(wish).onclick = ()
 byId('accept').onclick = () => table?.game.current.offer && act({ type: 'accept', wish: table.game.current.offer.wish })
 byId('decline').onclick = () => act({ type: 'decline' })
 byId('resign').onclick = async () => (await ask('resigning')) && act({ type: 'resign' })
-byId('recover').onclick = () => {
-  setText('error', '')
-  table?.room.recover({ acceptDataLoss: true }).catch(showError)
-}
 byId('copy').onclick = async () => {
   byId<HTMLInputElement>('link').select()
   const copied = navigator.clipboard.writeText(location.href).then(() => 'Copied')
@@ -111,9 +107,6 @@ function showStatus(): void {
 function showWaiting(why: Waiting | null): void {
   byId('waiting').hidden = why === null
   setText('why', why ? `${waits[why.reason]}${why.message ? ` (${why.message})` : ''}` : '')
-  // A page that has not loaded the game cannot know whether its user is a player.
-  const mayBePlayer = table && (!table.game.isLoaded || colorOf(table.game.confirmed, table.room.user))
-  byId('recover').hidden = !(why?.reason === 'no-quorum' && mayBePlayer)
 }
 
 function showError(error: unknown): void {

@@ -7,7 +7,7 @@ export const waits: Readonly<Record<Waiting['reason'], string>> = {
   loading: 'Loading the game…',
   'no-member':
     'The server has not sent this game, and its players are away. It appears here when one of them opens it.',
-  'no-quorum': 'A player is out of reach. Moves wait until the connection is back.',
+  'no-quorum': 'Moves wait until the connection is back.',
   unreachable: 'Another person is online, but no connection comes up yet.',
 }
 

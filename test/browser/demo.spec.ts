@@ -181,38 +181,47 @@ async function scan(page: Page, link: string): Promise<string> {
   return decodeQR({ width: size, height: size, data: Uint8Array.from(pixels) })
 }
 
-test(
-  'the game’s leader crashes: the other browser names the missing peer, and goes on when it is told to',
-  onlyInAll,
-  async ({ browser, context, demo }) => {
-    const other = await browser.newContext()
-    const game = demo.replace('/document#', '/game#')
-    const [a, b] = await enterBoth([context, other], game)
-    const [leader, rest] = (await a.getByTestId('leader').textContent()) === (await nameOf(a)) ? [a, b] : [b, a]
-    const missing = await nameOf(leader)
+for (const server of ['runs', 'is stopped'] as const) {
+  test(
+    `the game’s leader crashes while the server ${server}: the other browser goes on, and names the missing peer`,
+    onlyInAll,
+    async ({ browser, context, demo }) => {
+      const other = await browser.newContext()
+      const game = demo.replace('/document#', '/game#')
+      const [a, b] = await enterBoth([context, other], game)
+      const [leader, rest] = (await a.getByTestId('leader').textContent()) === (await nameOf(a)) ? [a, b] : [b, a]
+      const missing = await nameOf(leader)
+      if (server === 'is stopped') {
+        await rest.getByTestId('stop-signaling').click()
+        await expect(rest.getByTestId('signaling-state')).toHaveText('stopped')
+      }
 
-    const session = await leader.context().newCDPSession(leader)
-    const crashed = leader.waitForEvent('crash')
-    session.send('Page.crash').catch(() => {})
-    await crashed
-    await expect(rest.getByTestId('status')).toHaveText('no-quorum')
-    await expect(rest.locator('#status-text')).toContainText(missing)
-    await rest.getByTestId('recover').click()
-    await expect(rest.locator('#recovery')).toContainText(missing)
-    await rest.getByTestId('recover-wait').click()
-    await expect(rest.getByTestId('status')).toHaveText('no-quorum')
-    await rest.getByTestId('recover').click()
-    await rest.getByTestId('recover-confirm').click()
-    await expect(rest.getByTestId('status')).toHaveText('ready')
-    await expect(rest.locator('#recovery')).toBeHidden()
-    await expect(rest.getByTestId('recover')).toBeHidden()
-    await expect(rest.getByTestId('reset')).toContainText(`went on without ${missing}`)
+      const session = await leader.context().newCDPSession(leader)
+      const crashed = leader.waitForEvent('crash')
+      session.send('Page.crash').catch(() => {})
+      await crashed
+      if (server === 'is stopped') {
+        await expect(rest.getByTestId('status')).toHaveText('no-quorum')
+        await expect(rest.locator('#status-text')).toContainText(missing)
+        await rest.getByTestId('recover').click()
+        await expect(rest.locator('#recovery')).toContainText(missing)
+        await rest.getByTestId('recover-wait').click()
+        await expect(rest.getByTestId('status')).toHaveText('no-quorum')
+        await rest.getByTestId('recover').click()
+        await rest.getByTestId('recover-confirm').click()
+      }
+      await expect(rest.getByTestId('reset')).toContainText(`went on without ${missing}`)
+      await expect(rest.getByTestId('status')).toHaveText('ready')
+      await expect(rest.locator('#recovery')).toBeHidden()
+      await expect(rest.getByTestId('recover')).toBeHidden()
 
-    const back = await enter(await leader.context().newPage(), game)
-    await expect(back.getByTestId(/^member-/).getByText(await nameOf(rest))).toBeVisible()
-    await other.close()
-  },
-)
+      if (server === 'is stopped') await rest.getByTestId('start-signaling').click()
+      const back = await enter(await leader.context().newPage(), game)
+      await expect(back.getByTestId(/^member-/).getByText(await nameOf(rest))).toBeVisible()
+      await other.close()
+    },
+  )
+}
 
 test('a lone visitor reads the last text, is told who is missing, works on, and later chooses between two texts', async ({
   launch,
@@ -238,15 +247,17 @@ test('a lone visitor reads the last text, is told who is missing, works on, and 
   bob = await (await launch('bob')).newPage()
   await bob.goto(demo)
   await expect(bob.getByTestId('text-1')).toHaveText('We meet on Monday.')
-  await expect(bob.locator('#status-text')).toContainText(`Missing: ${missing}.`)
-  for (const button of ['recover', 'recover-confirm']) await bob.getByTestId(button).click()
   await write(bob, 1, 'We meet on <b>Friday</b>.')
   await expect(bob.getByTestId('reset')).toContainText(`went on without ${missing}`)
   await write(bob, 2, 'Bob brings the cake.')
   await write(bob, 3, 'Only Bob has changed this.')
+  await bob.context().close()
 
+  // Ann's work is saved first, so it stays, and Bob's conflicts with it.
   ann = await enter(await (await launch('ann')).newPage(), demo)
   await ann.getByTestId('start-signaling').click()
+  await expect(ann.getByTestId('delivery')).toHaveText('Saved')
+  bob = await enter(await (await launch('bob')).newPage(), demo)
   await expect(ann.getByTestId('text-3')).toHaveText('Only Bob has changed this.')
   expect(await nameOf(ann)).toBe(missing)
   const conflicts = bob.getByTestId(/^conflict-/).filter({ visible: true })

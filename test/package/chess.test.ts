@@ -237,16 +237,8 @@ it(
     await move(ben, 'e7', 'e5', 'tap')
     await allShow([ann, ben], 'e4 e5')
 
-    // Ben goes on by himself if his page leads the room. Otherwise the page has to ask him.
     await crash(ann)
-    const recover = button(ben, 'Go on without them')
-    await expect(async () => {
-      if (await recover.isVisible()) {
-        await shoot(ben, 'phone-waiting')
-        await recover.tap({ timeout: 5_000 })
-      }
-      await expect(ben.locator('#status')).toHaveText('You win on time', { timeout: 5_000 })
-    }).toPass({ timeout: 2 * timeout })
+    await expect(ben.locator('#status')).toHaveText('You win on time', { timeout: 2 * timeout })
     await expect(ben.locator('#far-clock')).toHaveText('0:00')
     await says(await newTab(ann, link), 'Ben wins on time')
   },
