@@ -18,9 +18,12 @@ const socketCount = 1_000
 const counted = ['requests', 'messages', 'rowsWritten', 'rowsRead'] as const satisfies (keyof Counts)[]
 
 /** The counts of the meeting, and those of an hour after it. */
-async function measureUse(link: LinkKind, use: 'idle' | 'typing'): Promise<Record<'meeting' | 'hour', string[]>> {
+async function measureUse(
+  link: LinkKind | 'alone',
+  use: 'idle' | 'typing',
+): Promise<Record<'meeting' | 'hour', string[]>> {
   const [workerd, people] = [await new Workerd().start(), new People()]
-  const [ada] = await people.meet(workerd.origin, link)
+  const [ada] = link === 'alone' ? [await people.open(workerd.origin)] : await people.meet(workerd.origin, link)
   await ada.getByLabel('Note').focus()
   await sleep(settleMs)
   const before = await workerd.counts()
@@ -35,7 +38,7 @@ async function measureUse(link: LinkKind, use: 'idle' | 'typing'): Promise<Recor
   await workerd.kill()
   return {
     meeting: ['the first meeting', ...counted.map((name) => String(before[name]))],
-    hour: [`an hour, ${use}, by ${link}`, ...counted.map((name) => ((after[name] - before[name]) / hours).toFixed(0))],
+    hour: [`an hour, ${use}, ${link}`, ...counted.map((name) => ((after[name] - before[name]) / hours).toFixed(0))],
   }
 }
 
@@ -70,15 +73,24 @@ async function measureSockets(): Promise<Table> {
 }
 
 await setup()
-// Counts do not depend on the load, so the four rooms run side by side, each with its own workerd.
+// Counts do not depend on the load, so the rooms run side by side, each with its own workerd.
 const uses = await Promise.all([
   measureUse('webrtc', 'idle'),
   measureUse('webrtc', 'typing'),
   measureUse('server-relay', 'idle'),
   measureUse('server-relay', 'typing'),
+  // A visible page that votes alone pings signaling every 2 s.
+  measureUse('alone', 'idle'),
+  measureUse('alone', 'typing'),
 ])
 const quotas: Table = {
-  head: [`two people, scaled from ${seconds} s`, 'HTTP requests', 'socket messages', 'written rows', 'read rows'],
+  head: [
+    `one or two people, scaled from ${seconds} s`,
+    'HTTP requests',
+    'socket messages',
+    'written rows',
+    'read rows',
+  ],
   rows: [uses[0].meeting, ...uses.map(({ hour }) => hour)],
 }
 writeFileSync(String(process.argv[3]), JSON.stringify([quotas, await measureSockets()]))
