@@ -21,8 +21,7 @@ async function together(count: number, latency = 10) {
   /** Resolves with the virtual ms until the promise has settled. */
   const timeOf = async (promise: Promise<unknown>) => {
     const from = trip.doubles.world.now
-    await trip.done(promise)
-    return trip.doubles.world.now - from
+    return trip.done(promise.then(() => trip.doubles.world.now - from))
   }
   return { ...trip, people, ann, ben, merges, timeOf }
 }
@@ -153,15 +152,21 @@ describe('[X9] a page that reaches the server goes on', () => {
   it('two connected people go on as fast as before when the server stops', async () => {
     const { ann, ben, network, timeOf, merges, done } = await together(2)
     const tickets = () => timeOf(Promise.all([ann, ben].map(({ room }) => room.counter('n').add(1))))
-    const before = await tickets()
-    network.stopServer()
-    for (let i = 0; i < 10; i++) {
-      expect(await tickets()).toBeLessThanOrEqual(before + 20)
-      await network.advance(3_000)
+    // The delay of each frame is random, so one call says little.
+    const meanOfTen = async (pause: number) => {
+      let sum = 0
+      for (let i = 0; i < 10; i++) {
+        sum += await tickets()
+        await network.advance(pause)
+      }
+      return sum / 10
     }
+    const before = await meanOfTen(100)
+    network.stopServer()
+    expect(await meanOfTen(3_000)).toBeLessThanOrEqual(before + 20)
     network.startServer()
     await ann.saved()
-    expect([await done(ben.room.counter('n').get()), merges]).toEqual([22, []])
+    expect([await done(ben.room.counter('n').get()), merges]).toEqual([40, []])
   })
 })
 
