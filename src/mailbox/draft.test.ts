@@ -120,7 +120,7 @@ describe('[X10] a page that is cut off writes a draft', () => {
   })
 
   it.each(['up', 'offline'] as const)(
-    'she asks for a seat as she wakes, her line is %s, and she gets false',
+    '[X9] she asks for a seat as she wakes, her line is %s, and she gets false',
     async (line) => {
       const { ann, visit, doubles, network, done } = await afterLoss('is alone', 'up')
       await ann.saved()
