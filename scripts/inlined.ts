@@ -10,7 +10,7 @@ import { licensesOf } from './licenses.js'
 import { root } from './tree.js'
 
 /** Paths in `dist/`. Such a module imports only packages, since the bundle would get a copy of any other module. */
-const inlined: readonly string[] = ['reducer/game/sha256.js', 'signaling/transport/sha256.js']
+const inlined: readonly string[] = ['mailbox/fflate.js', 'reducer/game/sha256.js', 'signaling/transport/sha256.js']
 
 /** Writes each bundle over its module, and adds the licences to those of the worker. */
 export async function writeInlined(dist: string): Promise<void> {
@@ -32,6 +32,6 @@ export async function writeInlined(dist: string): Promise<void> {
     logLevel: 'error',
   })
   const inputs = Object.keys(metafile.inputs).map((path) => normalizePath(resolve(root, path)))
-  const heading = `\n${inlined.join(' and ')} contain code of the packages below.\n\n`
+  const heading = `\n${inlined.join(', ')} contain code of the packages below.\n\n`
   appendFileSync(join(dist, 'THIRD-PARTY-LICENSES.txt'), heading + licensesOf(inputs))
 }

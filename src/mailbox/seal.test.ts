@@ -1,9 +1,11 @@
+import { randomBytes } from 'node:crypto'
 import { deflateSync } from 'node:zlib'
 import fc from 'fast-check'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { encode } from '../shared/codec.js'
 import { contentBytesMax, keysOf, seal, unseal } from './seal.js'
 import { sealAs } from './test-trip.js'
+import { compression } from './zlib.js'
 
 const { box, key } = await keysOf('trip', new Uint8Array(32).fill(1))
 const contents = fc.record(
@@ -44,6 +46,22 @@ describe('[X1] the reader of copies', () => {
     const letter = new Uint8Array(contentBytesMax + 1)
     expect(await seal({ generation: 1, stamp: '', letter, documents: [] }, key)).toBeNull()
     expect(await unseal(await withSoundSeal(deflateSync(letter)), key)).toBe('too-large')
+  })
+
+  it('opens and seals the same format in a browser without CompressionStream, and keeps the limit there', async () => {
+    const content = { generation: 1, stamp: '', letter: new Uint8Array(randomBytes(200_000)), documents: [] }
+    const opens = async (bytes: Uint8Array | null) =>
+      Buffer.compare(Object(await unseal(bytes as Uint8Array, key)).letter, content.letter) === 0
+    const [native, streams] = [await seal(content, key), { CompressionStream, DecompressionStream }]
+    const restore = () => void Object.assign(globalThis, streams)
+    onTestFinished(restore)
+    Object.assign(globalThis, { CompressionStream: undefined, DecompressionStream: undefined })
+    expect(await opens(native)).toBe(true)
+    const { unpack } = await compression()
+    expect(await unpack(deflateSync(new Uint8Array(1_001)), 1_000)).toBeNull()
+    const own = await seal(content, key)
+    restore()
+    expect(await opens(own)).toBe(true)
   })
 
   it('gives another secret, and the open room of that name, another box and key', async () => {

@@ -6,6 +6,7 @@ import { bytesToHex, concatBytes } from '@noble/hashes/utils.js'
 import * as v from 'valibot'
 import { decode, encode } from '../shared/codec.js'
 import type { Piece } from './difference.js'
+import { compression, nextTask } from './zlib.js'
 
 /** The latest version of the format. A page never replaces a copy with a higher one, which has to keep this seal. */
 const copyVersion = 2
@@ -15,8 +16,6 @@ const nonceBytes = 12
 export const contentBytesMax = 64 * 2 ** 20
 /** The most items in the lists of a copy: far more documents and updates than fit a server's limit in practice. */
 const itemsMax = 1_000_000
-/** The bytes that one task packs or unpacks. That takes a few ms, and unpacks to at most `contentBytesMax`. */
-const sliceBytes = 64 * 1024
 
 /** A whole room. A copy of version 1 has just this. */
 export interface Content {
@@ -117,24 +116,25 @@ export async function idOf(bytes: Uint8Array): Promise<string> {
   return bytesToHex(new Uint8Array(await crypto.subtle.digest('SHA-256', bytes as BufferSource)))
 }
 
-/** Null if the content has more than `contentBytesMax`, since no page would open it. */
+/** Null if the content has more than `contentBytesMax`, since no page would open it. Rejects as `compression` does. */
 export async function seal(content: Sealed, key: CryptoKey): Promise<Uint8Array | null> {
   // The caller has just encoded its documents.
   await nextTask()
   const plain = encode(content)
-  const packed = plain.length <= contentBytesMax && (await through(new CompressionStream('deflate'), plain))
+  const packed = plain.length <= contentBytesMax && (await (await compression()).pack(plain, contentBytesMax))
   if (!packed) return null
   const head = crypto.getRandomValues(new Uint8Array(1 + nonceBytes)).fill('ends' in content ? 2 : 1, 0, 1)
   return concatBytes(head, new Uint8Array(await crypto.subtle.encrypt(algorithmOf(head), key, packed)))
 }
 
-/** Takes any bytes, and never rejects. */
+/** Takes any bytes. Rejects only as `compression` does, since a page replaces a copy that it takes for damaged. */
 export async function unseal(bytes: Uint8Array, key: CryptoKey): Promise<Sealed | Flaw> {
+  const { unpack } = await compression()
   try {
     const packed = await crypto.subtle.decrypt(algorithmOf(bytes), key, bytes.subarray(1 + nonceBytes) as BufferSource)
     // The seal covers the version, so only a member can claim a later one.
     if ((bytes[0] ?? 0) > copyVersion) return 'newer'
-    const plain = await through(new DecompressionStream('deflate'), new Uint8Array(packed))
+    const plain = await unpack(new Uint8Array(packed), contentBytesMax)
     return plain ? v.parse(bytes[0] === 2 ? changeSchema : contentSchema, decode(plain, itemsMax)) : 'too-large'
   } catch {
     return 'damaged'
@@ -143,38 +143,4 @@ export async function unseal(bytes: Uint8Array, key: CryptoKey): Promise<Sealed 
 
 function algorithmOf(head: Uint8Array): AesGcmParams {
   return { name: 'AES-GCM', additionalData: head.slice(0, 1), iv: head.slice(1, 1 + nonceBytes) }
-}
-
-/** Null if the result would have more than `contentBytesMax`. */
-async function through(stream: GenericTransformStream, bytes: Uint8Array): Promise<Uint8Array<ArrayBuffer> | null> {
-  const reader = stream.readable.getReader()
-  const parts: Uint8Array[] = []
-  let length = 0
-  // The reader gets the same error.
-  feed(stream.writable.getWriter(), bytes).catch(() => {})
-  for (let next = await reader.read(); !next.done; next = await reader.read()) {
-    parts.push(next.value)
-    length += next.value.length
-    if (length > contentBytesMax) return reader.cancel().then(() => null)
-  }
-  return concatBytes(...parts)
-}
-
-async function feed(writer: WritableStreamDefaultWriter, bytes: Uint8Array): Promise<void> {
-  for (let at = 0; at < bytes.length; at += sliceBytes) {
-    if (at > 0) await nextTask()
-    await writer.write(bytes.subarray(at, at + sliceBytes))
-  }
-  await writer.close()
-}
-
-/** A hidden page's timers fire once a second, and its messages at once. */
-async function nextTask(): Promise<void> {
-  // Jest's jsdom has no such channel.
-  if (typeof MessageChannel !== 'function') return
-  const { port1, port2 } = new MessageChannel()
-  return new Promise((resolve) => {
-    port1.onmessage = () => resolve(port1.close())
-    port2.postMessage(null)
-  })
 }

@@ -87,6 +87,7 @@ describe('the tarball', () => {
     for (const file of [
       '@noble/ciphers/LICENSE',
       'comlink/LICENSE',
+      'fflate/LICENSE',
       'idb/LICENSE',
       'valibot/LICENSE.md',
       'simple-peer/LICENSE',
