@@ -7,7 +7,8 @@ import type { Text } from 'yjs'
 import type { Action, Game } from '../../examples/chess/rules.js'
 import { findFirefox } from '../../scripts/firefox.js'
 import type { Guests } from '../../src/guests/index.js'
-import type { Lock, Room } from '../../src/index.js'
+import type { forget as forgetRoom, Lock, Observable, Room } from '../../src/index.js'
+import type { hasUnsentWork as hasUnsent, SavingStatus } from '../../src/mailbox/index.js'
 import type { Replicated } from '../../src/reducer/index.js'
 import { launchFirefox } from '../browser/firefox.js'
 import { isThorough } from '../thorough.js'
@@ -22,6 +23,9 @@ declare const game: Replicated<Game, Action>
 declare const note: Text
 declare const guests: Guests
 declare const held: Lock
+declare const saving: Observable<SavingStatus>
+declare const forget: typeof forgetRoom
+declare const hasUnsentWork: typeof hasUnsent
 
 const firefox = findFirefox()
 const isSaved = "room.unsaved.current === 0 && box.current.state === 'current'"
@@ -47,6 +51,10 @@ async function leave(visitor: Visitor): Promise<void> {
   await visitor.page.waitForFunction(isSaved)
   expect(await visitor.page.evaluate(() => room.unmerged.loaded.then(() => room.unmerged.current))).toEqual([])
   await visitor.close()
+}
+
+async function reach({ page }: Visitor, state: SavingStatus['state']): Promise<void> {
+  await page.waitForFunction((state) => saving.current.state === state, state)
 }
 
 /** Waits until these pages are the room's voters, and linked without the server. */
@@ -248,6 +256,93 @@ describe.skipIf(process.platform === 'win32')('a room with a mailbox', { timeout
       expect(await visitor.page.evaluate(read)).toMatchObject([{ value: 'Our tour' }, { value: 'Monday' }])
       await leave(visitor)
     }
+  })
+
+  it('[X7] three saved bookings stay when Ann returns alone with a sentence that she has typed offline', async () => {
+    const { ann, ben, cy, link } = await found()
+    await reach(ann, 'saved')
+    await server.kill()
+    const sentence = 'Meet me at the station'
+    await ann.page.evaluate(async (text) => {
+      for (let typed = 1; typed <= text.length; typed++) await room.store.set('draft', text.slice(0, typed))
+    }, sentence)
+    await reach(ann, 'local')
+    await ann.kill()
+    await server.start()
+    await enter(ben, link)
+    await ben.page.evaluate(async () => {
+      for (const start of [9, 10, 11]) await room.calendar('slots/').book({ start, end: start + 1 })
+    })
+    await reach(ben, 'saved')
+    await ben.kill()
+    await enter(ann, link)
+    await reach(ann, 'saved')
+    await leave(ann)
+    await enter(cy, link)
+    const seen = await cy.page.evaluate(async () => ({
+      refusal: await room
+        .calendar('slots/')
+        .book({ start: 9, end: 10 })
+        .catch(({ name }) => name),
+      starts: (await room.calendar('slots/').list()).map(({ start }) => start),
+      draft: (await room.store.get('draft'))?.value,
+    }))
+    expect(seen).toEqual({ refusal: 'ConflictError', starts: [9, 10, 11], draft: sentence })
+  })
+
+  it('[X7] 20 tickets stay when Ann sets a key offline, and reconnects while Ben is online', async () => {
+    const { ann, ben, link } = await found()
+    await reach(ann, 'saved')
+    await server.kill()
+    await ann.page.evaluate(() => room.store.set('day', 'Monday'))
+    await reach(ann, 'local')
+    await ann.closeLid()
+    await server.start()
+    await enter(ben, link)
+    await ben.page.evaluate(async () => {
+      for (let ticket = 0; ticket < 20; ticket++) await room.counter('tickets').add()
+    })
+    await reach(ben, 'saved')
+    ann.mend()
+    await reach(ann, 'saved')
+    expect(await ann.page.evaluate(() => room.counter('tickets').add())).toBe(21)
+    expect(await ben.page.evaluate(() => room.store.get('day'))).toMatchObject({ value: 'Monday' })
+  })
+
+  it('[X8] the mark outlasts a killed browser, and the next visit sends no deleted password', async () => {
+    const { ann, ben, link } = await found()
+    const withOption = (name: string): string => link.replace('#', `&${name}=1#`)
+    const tryLogout = async (): Promise<unknown> => {
+      await ann.open(withOption('list'))
+      return ann.page.evaluate(async (secret) => {
+        const isUnsent = await hasUnsentWork('trip', { secret })
+        const refusal = await forget('trip', { secret, ifSaved: true }).catch(({ name }) => name)
+        const databases = (await indexedDB.databases()).filter(({ name }) => /^comity-(yjs|mailbox)/.test(name ?? ''))
+        return [isUnsent, refusal, databases.length, await hasUnsentWork('trip', { secret })]
+      }, new URL(link).hash.slice(1))
+    }
+    await ann.page.evaluate(() => note.insert(note.length, ' hunter2'))
+    await reach(ann, 'saved')
+    await ann.cutMailbox('fail')
+    await ann.page.evaluate(() => {
+      const images = note.doc?.getMap('images')
+      for (let part = 0; part < 16; part++) images?.set(`${part}`, crypto.getRandomValues(new Uint8Array(65_536)))
+      images?.clear()
+      note.delete('Pack boots'.length, ' hunter2'.length)
+      note.insert(note.length, ' and socks')
+    })
+    await reach(ann, 'local')
+    await ann.kill()
+    expect(await tryLogout()).toEqual([true, 'UnsentWorkError', 2, true])
+    await enter(ann, withOption('bare'))
+    await reach(ann, 'saved')
+    await ann.close()
+    expect(await tryLogout()).toEqual([false, undefined, 0, false])
+
+    await enter(ben, withOption('bare'))
+    const exported = await ben.page.evaluate(async () => new TextDecoder('latin1').decode(await room.export()))
+    expect([exported.includes(' and socks'), exported.includes('hunter2')]).toEqual([true, false])
+    expect(exported.length).toBeLessThan(20_000)
   })
 
   it('[X2] two who arrive at once have one history and one holder, as newcomers and on their return', async () => {

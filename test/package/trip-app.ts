@@ -11,18 +11,25 @@ import { expect } from '../tools/desk.js'
 import { pack } from '../tools/pack.js'
 import { ours, type Project } from '../tools/project.js'
 
-/** A member's page has each kind of data, and the starters' line about the mailbox. With `?ticket` it is a guest's. */
+/**
+ * A member's page has each kind of data, and the starters' line about the mailbox. With `?ticket` it is a guest's. With
+ * `?bare` it opens no document, and with `?list` it joins no room.
+ */
 const source = `
-  import { createSecret, join } from 'comity'
+  import { createSecret, forget, join } from 'comity'
   import { serveGuests, visit } from 'comity/guests'
-  import { mailbox, observeMailbox } from 'comity/mailbox'
+  import { hasUnsentWork, mailbox, observeMailbox, observeSaving } from 'comity/mailbox'
   import { replicate } from 'comity/reducer'
   import { ComityProvider } from 'comity/yjs'
   import { Doc } from 'yjs'
   import { showDelivery } from './delivery.ts'
   import { initial, reduce } from './rules.ts'
 
+<<<<<<< Updated upstream
   const { signaling, ticket, changes } = Object.fromEntries(new URLSearchParams(location.search))
+=======
+  const { signaling, ticket, bare, list } = Object.fromEntries(new URLSearchParams(location.search))
+>>>>>>> Stashed changes
   const line = () => document.body.appendChild(document.createElement('p'))
 
   async function openAsGuest() {
@@ -39,7 +46,7 @@ const source = `
     const room = await join('trip', { defaults: '2027-01', secret, create, signaling, mailbox: box })
     const [title, place] = [room.store.observe('title'), room.variable('place')]
     const game = replicate(room, 'chess', { initial, reduce })
-    const note = new ComityProvider(room, 'note', new Doc()).doc.getText()
+    const note = (bare ? new Doc() : new ComityProvider(room, 'note', new Doc()).doc).getText()
     const guests = serveGuests(room)
     guests.share('title', title, { view: (found) => found?.value })
 
@@ -51,10 +58,11 @@ const source = `
     note.observe(draw)
     room.unsaved.subscribe((count) => (saving.textContent = count > 0 ? 'Saving…' : ''))
     showDelivery(room, document.body)
-    Object.assign(window, { room, place, game, note, guests, box: observeMailbox(room) })
+    Object.assign(window, { room, place, game, note, guests, box: observeMailbox(room), saving: observeSaving(room) })
   }
 
-  ticket ? openAsGuest() : openAsMember()`
+  Object.assign(window, { forget, hasUnsentWork })
+  if (!list) ticket ? openAsGuest() : openAsMember()`
 
 /** Installs the package in `project`, and builds the app. Resolves with the address of a static host that has it. */
 export async function publishTrip(project: Project): Promise<string> {
