@@ -210,7 +210,7 @@ export const layers: readonly Layer[] = [
     may: [
       ...['waiting/rules', 'connection/calls'].map((name) => `client/page/${name}.ts`),
       ...['arguments', 'errors', 'observable', 'page/waiting/waiting'].map((name) => `client/${name}.ts`),
-      ...['local-name', 'page/unsent-work', 'platform', 'secret'].map((name) => `client/${name}.ts`),
+      ...['local-name', 'platform', 'secret'].map((name) => `client/${name}.ts`),
       ...[entryPeer, ...pageSignaling, 'shared/**', 'bridge/chunk.ts'],
     ],
     mayTypes: ['client/**', 'contract/**', 'replica/batch.ts'],

@@ -1,16 +1,16 @@
 /** `comity/mailbox`: work reaches people who are not online together. See docs/guide/mailbox.md. */
 import { typeOf } from '../client/arguments.js'
 import { type EntryPeer, peerOf } from '../client/entry-peer.js'
-import { UnsupportedError } from '../client/errors.js'
+import { StorageError, UnsupportedError } from '../client/errors.js'
 import { localNameFor } from '../client/local-name.js'
 import { type Observable, ObservableValue } from '../client/observable.js'
 import type { Mailbox } from '../client/options.js'
 import type { MailboxParts } from '../client/page/mailbox.js'
-import { readUnsent } from '../client/page/unsent-work.js'
 import { requireDatabaseList } from '../client/platform.js'
 import type { Room } from '../client/room.js'
 import { keysOf } from '../client/secret.js'
 import type { MailboxStorage } from '../shared/mailbox.js'
+import { readUnsent } from '../shared/read-unsent.js'
 import { installed, type UnsentWorkOptions } from '../shared/unsent-marks.js'
 import { isAddress, quoteAddress } from './address.js'
 import { checkOptions, type MailboxOptions } from './options.js'
@@ -76,7 +76,7 @@ export async function hasUnsentWork(name: string, options?: UnsentWorkOptions): 
       "hasUnsentWork() needs IndexedDB. In a test, install a page of 'comity/testing'",
     )
   requireDatabaseList('hasUnsentWork()')
-  return readUnsent(room)
+  return readUnsent(room, StorageError)
 }
 
 function isStorage(given: unknown): boolean {

@@ -8,6 +8,7 @@ const notAwaited = [
   'network/signal-seal.js',
   'client/page/network/meeting.js',
   'client/page/network/server-admission.js',
+  'client/page/unsent-work.js',
 ]
 /** The module that only a room with signaling loads. */
 const network = 'client/page/network/network.js'
@@ -44,7 +45,7 @@ function refuseShared(chunks: readonly Rolldown.OutputChunk[]): void {
 }
 
 /** The entry and all chunks that it reaches without an `import()` of one of the `skipped` modules. */
-function loaded(chunks: readonly Rolldown.OutputChunk[], skipped: readonly string[]): Rolldown.OutputChunk[] {
+export function loaded(chunks: readonly Rolldown.OutputChunk[], skipped: readonly string[]): Rolldown.OutputChunk[] {
   const isSkipped = ({ moduleIds }: Rolldown.OutputChunk): boolean =>
     moduleIds.some((id) => skipped.some((module) => id.endsWith(`/dist/${module}`)))
   const reached = new Set(chunks.filter(({ isEntry }) => isEntry))

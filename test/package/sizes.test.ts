@@ -7,7 +7,7 @@ import { root } from '../../scripts/tree.js'
 import { pack } from '../tools/pack.js'
 import { builtModule, chunksOf, weigh } from './app-chunks.js'
 import { budgets, gzippedBytes } from './budgets.js'
-import { firstLockBytes } from './first-lock.js'
+import { firstLockBytes, loaded } from './first-lock.js'
 
 it('the download until the first lock is within its budget', async () => {
   const bytes = await firstLockBytes()
@@ -23,15 +23,24 @@ it("the worker's second script is within its budget", () => {
   expect(bytes).toBeLessThanOrEqual(budgets.secondScript)
 })
 
+/** Such an app downloads these only with a transport, `admission`, `ifSaved`, Yjs documents, or in an old browser. */
+const neverLoaded = [
+  'client/page/network/meeting.js',
+  'client/page/network/server-admission.js',
+  'client/page/unsent-work.js',
+  'shared/join-updates.js',
+  'mailbox/fflate.js',
+]
+
 it('a store app with a secret, signaling and a mailbox is within its budget', async () => {
   const app = `
 import { join } from ${builtModule('index.js')}
 import { mailbox } from ${builtModule('mailbox/index.js')}
 const secret = location.hash.slice(1)
-const room = await join('room', { defaults: '2027-01', secret, signaling: '/signal', mailbox: mailbox('/signal') })
+const room = await join('room', { defaults: '2027-02', secret, signaling: '/signal', mailbox: mailbox('/signal') })
 await room.store.set('key', 'value')
 `
-  const bytes = weigh(await chunksOf(app))
+  const bytes = weigh(loaded(await chunksOf(app), neverLoaded))
   console.log(`a store app with a mailbox: ${bytes} of ${budgets.storeApp} bytes gzipped`)
   expect(bytes).toBeLessThanOrEqual(budgets.storeApp)
 })

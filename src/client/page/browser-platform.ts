@@ -7,9 +7,11 @@ import { variablesName, yjsPrefix } from '../../shared/life.js'
 import { systemClock } from '../../shared/system-clock.js'
 import { storedCopies } from '../documents/stored-copies.js'
 import { errorOf } from '../error-of.js'
+import { ComityError, StorageError } from '../errors.js'
 import { pageTimelines } from '../holds/timeline.js'
 import { type Joining, localNameOf } from '../options.js'
 import { requireDatabaseList } from '../platform.js'
+import { UnsentWorkError } from '../unsent-work-error.js'
 import { randomAuthor } from '../variables/author.js'
 import { BrowserBatons, forgetBaton } from '../variables/batons.js'
 import { noteCreated, noteDeleted } from '../variables/created-databases.js'
@@ -161,7 +163,8 @@ export const browserPlatform: PagePlatform = {
 export async function forgetRoom(joining: Joining, ifSaved?: boolean): Promise<boolean> {
   requireDatabaseList('forget()')
   const room = localNameOf(joining)
-  if (ifSaved) await (await import('./unsent-work.js')).requireSaved(room)
+  if (ifSaved && (await (await import('./unsent-work.js')).hasUnsentAtRest(room, ComityError, StorageError)))
+    throw new UnsentWorkError()
   const started = await startWorker(browserLocks, joining.worker ?? undefined, false, noteCreated)
   if (!started.ok) throw errorOf(started.failure)
   const forgotten = await started.value.forget(room).finally(() => started.value.close())
