@@ -42,15 +42,17 @@ export async function slim(dist: string): Promise<void> {
   }
 }
 
-/** Empties the lines of each docstring that the module's declaration has too, or whose type was blanked. */
+/** Empties the lines of each docstring that the module's declaration has too, whose type was blanked, or of the simulator. */
 function dropDocstrings(module: string, declarations: ReadonlySet<string>): void {
   const flat = (text: string): string => text.trim().replace(/\s+/g, ' ')
   const declaration = module.replace(/js$/, 'd.ts')
   const declared = declarations.has(declaration) ? flat(readFileSync(declaration, 'utf8')) : ''
   const code = readFileSync(module, 'utf8')
+  // An app reaches the simulator only through `comity/testing`, whose declarations have its manual.
+  const isInner = module.includes(join('dist', 'simulation'))
   // The file's first comment stays, and so does one that a bundler reads.
   const shorter = code.replace(/(?<=\n) *\/\*\*(?:(?!\*\/|[@#]__)[\s\S])*\*\/\n/g, (text, at: number) =>
-    code[at + text.length] === '\n' || declared.includes(flat(text)) ? text.replace(/./g, '') : text,
+    isInner || code[at + text.length] === '\n' || declared.includes(flat(text)) ? text.replace(/./g, '') : text,
   )
   writeFileSync(module, shorter)
 }
