@@ -89,6 +89,25 @@ describe('[X7] saved work never loses to unsent work', () => {
     expect([await ticket(trip, ann), await ticket(trip, ben)]).toEqual([4, 5])
   })
 
+  it.each([1, 2])('a saved phase stays after she has passed %i offline', async (count) => {
+    const trip = await planTrip()
+    const { enter, visit, network, done } = trip
+    const vote = async ({ room }: Person) =>
+      (await done(room.barrier('vote', { parties: 1, count: 'users' }).wait({ value: room.user }))).phase
+    await visit('ann', vote)
+    network.goOffline('ann')
+    const ann = await enter('ann')
+    for (let i = 0; i < count; i++) await vote(ann)
+    await ann.set('note', 1)
+    expect(await visit('ben', vote)).toBe(2)
+    network.goOnline('ann')
+    await network.advance(3_000)
+    await ann.saved()
+    const view = ann.room.barrier('vote', { parties: 1, count: 'users' }).observe()
+    await done(view.loaded)
+    expect([view.current.last?.values?.get('ben'), await ann.store()]).toEqual(['ben', { note: 1 }])
+  })
+
   it('one saved key is carried into the bookings of a group whose server was down', async () => {
     const storage = new TestStorage()
     const trip = await planTrip(storage)

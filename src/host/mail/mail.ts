@@ -32,7 +32,7 @@ import { sameLineage } from '../wire/frame.js'
 import type { Stranger } from '../wire/peers.js'
 import { fitsInto } from './fit.js'
 import { Meeting } from './meeting.js'
-import { contains, covers, descends, isBehind, lacksWork } from './order.js'
+import { contains, covers, descends, isBehind, lacksVotes, lacksWork } from './order.js'
 
 /** A peer without a log lets a linked peer fork first for this long, ms: that peer's look, and a slow disk. */
 const rivalWithin = 5_000
@@ -276,8 +276,9 @@ export class Mail {
       this.#taken.set(id, machine)
       this.#fresh.push(taken)
       if (this.#heads.find((head) => covers(head.machine, machine))?.ids.push(id)) return true
-      for (const head of this.#heads) if (covers(machine, head.machine)) taken.ids.push(...head.ids)
-      this.#heads = [...this.#heads.filter((head) => !covers(machine, head.machine)), taken]
+      const needless = this.#heads.filter((head) => covers(machine, head.machine) && !lacksVotes(machine, head.machine))
+      taken.ids.push(...needless.flatMap(({ ids }) => ids))
+      this.#heads = [...this.#heads.filter((head) => !needless.includes(head)), taken]
       return true
     } catch {
       return false

@@ -54,11 +54,16 @@ function leadOf(one: MachineState, other: MachineState): number {
   return by(hasCounted) || by(hasVoted)
 }
 
-/** Whether a barrier of `one` is in a later phase, or has an arrival that `other` never had. A mere place is no vote. */
+/** Whether a barrier of `one` has passed a phase or has an arrival that `other` never had. A mere place is no vote. */
 export function hasVoted(one: MachineState, other: MachineState): boolean {
   return [...barrier.in(one).values()].some((own) => {
-    const ahead = own.phase - (barrier.in(other).get(own.name)?.phase ?? 1)
-    if (ahead !== 0) return ahead > 0 && isRemembered(own)
+    const its = barrier.in(other).get(own.name)
+    const ahead = own.phase - (its?.phase ?? 1)
+    // A token above all of the other state's comes from a fork that the other state lacks.
+    const isLater = own.last !== null && own.token > other.tokenBase + other.appliedIndex
+    const isApart = ahead < 0 ? isLater : own.last?.seed !== its?.last?.seed
+    if (isRemembered(own) && (ahead > 0 || isApart)) return true
+    if (ahead !== 0) return false
     return own.seats.some(({ arrival }) => arrival && !hasCommands(other, one, arrival.index))
   })
 }
@@ -68,13 +73,19 @@ function hasCounted(one: MachineState, other: MachineState): boolean {
   return [...one.store.origins.counters.values()].some((dot) => !clockCovers(other.store.origins.clock, dot))
 }
 
+/** Whether `own` would end a vote of `copy`, which no carry takes along. Votes of its own do not outweigh a saved one. */
+export function lacksVotes(own: MachineState, copy: MachineState): boolean {
+  return own.roomId === copy.roomId && !hasCommands(own, copy) && hasVoted(copy, own)
+}
+
 /** Whether a history that is in use has to end for the leading `copy`. Higher tokens alone do not end it. */
 export function lacksWork(own: MachineState, copy: MachineState): boolean {
-  return (!contains(own, copy) || leadOf(own, copy) < 0) && isBehind(own, copy)
+  return (!contains(own, copy) || leadOf(own, copy) < 0 || lacksVotes(own, copy)) && isBehind(own, copy)
 }
 
 /** Whether a visit has to go on from the leading `copy` and not from `own`. */
 export function isBehind(own: MachineState, copy: MachineState): boolean {
+  if (lacksVotes(own, copy)) return true
   // A newcomer may have founded the room again, beside a box that was new or emptied.
   const isElder = own.roomId !== null && own.roomId !== copy.roomId && own.foundedAt < copy.foundedAt
   if (!covers(own, copy)) return !isElder || covers(copy, own) || outweighs(copy, own) >= 0

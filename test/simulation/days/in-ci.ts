@@ -13,13 +13,9 @@ const parts = 3
 const first: DayOptions = { defaults: '2027-01', party: 2 }
 const second: DayOptions = { defaults: '2027-02', party: 2, drafts: true }
 const seedsOf = (length: number): number[] => Array.from({ length }, (_, i) => 1001 + i)
-/** With `'2027-01'` this day saves one phase of a barrier twice, which the manual names as a limit. */
-const repeatsPhase = 1011
 
 const days: readonly (DayOptions & { readonly seed: number })[] = [
-  ...seedsOf(daysInCi)
-    .filter((seed) => seed !== repeatsPhase)
-    .map((seed) => ({ ...first, seed })),
+  ...seedsOf(daysInCi).map((seed) => ({ ...first, seed })),
   ...seedsOf(isThorough ? daysIfThorough : daysInCi).map((seed) => ({ ...second, seed })),
   { ...second, party: 5, seed: 2001 },
 ]
