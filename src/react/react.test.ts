@@ -5,6 +5,7 @@ import { renderToString } from 'react-dom/server'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { installed } from '../client/join.js'
 import { createSecret, type JoinOptions, type Lock, type Room } from '../index.js'
+import { mailbox } from '../mailbox/index.js'
 import { createNetwork, type TestNetwork, type TestPage } from '../testing/index.js'
 import {
   RoomProvider,
@@ -241,6 +242,21 @@ describe('reading', () => {
     await first.until(/no-quorum|unreachable/)
     await own.leave()
     await first.until('none')
+  })
+
+  it('[X10] useWaiting has the reason of a call that waits in a draft, until the page is back', async () => {
+    const options = { defaults: '2027-02', signaling: '/signal', mailbox: mailbox('/signal') } as const
+    const own = await page.join('r', { ...options, secret: await createSecret('r') })
+    const view = render(given(own, () => `${status()} ${useWaiting()?.reason ?? 'none'}`))
+    await view.until('ready none')
+    network.goOffline('own')
+    await own.store.set('milk', 1)
+    const ticket = own.counter('tickets').add(1)
+    await view.until('ready no-quorum')
+    network.goOnline('own')
+    expect(await ticket).toBe(1)
+    await view.until('ready none')
+    expect(complaints.splice(0)).toEqual([expect.stringContaining('has trouble with its mailbox')])
   })
 
   it('useStatus follows a partition', async () => {
