@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
 import { assertClosed } from '../../scripts/namespace.js'
+import { exposeRoom } from '../package/exposed-room.js'
 import { pack } from '../tools/pack.js'
 import { type Project, plainEnvironment, run } from '../tools/project.js'
 
@@ -22,7 +23,10 @@ export async function createApp(maker: Project): Promise<NodeJS.ProcessEnv> {
     writeFileSync(join(folder, file), change(text))
   }
   edit('worker.ts', withLocalStun)
-  edit('src/main.tsx', (text) => text.replace(/.*await joinRoom.*\n/, '$&Object.assign(window, { room })\n'))
+  exposeRoom({
+    read: (file) => maker.read(`Our App/${file}`),
+    write: (file, text) => maker.write(`Our App/${file}`, text),
+  })
   return quietEnvironment(folder)
 }
 

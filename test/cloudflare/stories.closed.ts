@@ -61,7 +61,7 @@ describe.runIf(isThorough)('at length', () => {
       await work(ada, ben)
       // A follower tries the mailbox only for work of its own.
       await ben.getByLabel('Note').fill('Ship it today')
-      const warning = 'will not see new work yet'
+      const warning = 'Saved on this device'
       for (const page of [ada, ben]) await sees(page, warning)
 
       await workerd.refuse('nothing')

@@ -9,10 +9,10 @@ export const boardSource = `
 import { RoomProvider, useLock, useObservable, useReplicated, useRoom, useVariable } from 'comity/react'
 import { StrictMode, useEffect, useLayoutEffect, useRef, useState } from 'react'
 import { createRoot } from 'react-dom/client'
-import { meeting, name, readLink } from './room.ts'
+import { meeting, name, roomOptions } from './room.ts'
 
-const { secret, isInvitation } = await readLink()
-const options = { secret, create: !isInvitation, signaling: meeting.servers, warnOfUnsaved: true }
+const { secret, create } = await roomOptions()
+const options = { secret, create, signaling: meeting.servers, warnOfUnsaved: true }
 const me = new URLSearchParams(location.search).get('me')
 const until = 'synced'
 const increment = (count = 0) => count + 1

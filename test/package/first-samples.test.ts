@@ -26,7 +26,7 @@ async function follow(a: Page, b: Page, first: string, second: string | RegExp):
 
 async function typeInTurns(a: Page, b: Page): Promise<void> {
   await field(a).fill('Monday')
-  await b.goto(`${a.url()}?invited`)
+  await b.goto(Object.assign(new URL(a.url()), { search: 'invited' }).href)
   await expect(field(b)).toHaveValue('Monday')
   await field(b).fill('Friday')
   await expect(field(a)).toHaveValue('Friday')
@@ -72,8 +72,8 @@ const stories: Record<string, Story> = {
   },
   interruptions: (a, b) => follow(a, b, 'Connected', 'Connected'),
   async mailbox(a, b) {
-    const url = a.url()
     await press(a, 'Take a ticket')
+    const url = a.url()
     await shows(a, 'Ticket 1Saved')
     await a.goto('about:blank')
     await b.goto(url)
@@ -166,7 +166,10 @@ it('first samples work between two browsers', { timeout: 900_000 }, () =>
       for (const page of [a, b]) await page.goto('about:blank')
       app.write('src/main.tsx', `${sampleOf(name)}\ndocument.title = 'sample of ${name}'\n`)
       await expect.poll(served).toContain(`sample of ${name}`)
-      await a.goto(url)
+      // A sample that takes the starter's room gets a new one, whose link the address then shows.
+      const takesRoom = sampleOf(name).includes('roomOptions')
+      await a.goto(takesRoom ? `${url}#new` : url)
+      if (takesRoom) await expect(a).not.toHaveURL(/#new$/)
       await story(a, b).catch((cause) => {
         throw new Error(`the first sample of ${name}.md has failed`, { cause })
       })

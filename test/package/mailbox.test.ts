@@ -392,7 +392,7 @@ describe.skipIf(process.platform === 'win32')('a room with a mailbox', { timeout
     expect(during / before).toBeLessThan(4)
     await cy.page.evaluate(() => room.store.set('title', 'Our tour'))
     for (const visitor of [ann, ben, cy]) {
-      await visitor.sees('People who are not here will not see new work yet')
+      await visitor.sees('Work: local, unreachable')
       await expect(visitor.page.getByText('Saving…')).toBeHidden()
     }
     await outage
@@ -401,7 +401,7 @@ describe.skipIf(process.platform === 'win32')('a room with a mailbox', { timeout
     await enter(dan, link)
     expect(await dan.page.evaluate(() => room.locks.acquire('plan', { ifAvailable: true }).then(Boolean))).toBe(false)
     await cy.page.waitForFunction(isSaved)
-    for (const visitor of [ann, ben, cy]) await visitor.sees('Saved work reaches people who come later')
+    for (const visitor of [ann, ben, cy]) await visitor.sees('Work: saved, fine')
     expect(await ann.page.evaluate(() => held.state)).toBe('held')
     await Promise.all([ann, ben, cy, dan].map((visitor) => visitor.kill()))
     await enter(eve, link)

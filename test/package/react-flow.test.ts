@@ -12,6 +12,7 @@ import { blockOf, blocksOf } from '../recipes/blocks.js'
 import { everyNth } from '../thorough.js'
 import { atDesk, expect } from '../tools/desk.js'
 import { Project } from '../tools/project.js'
+import { exposeRoom } from './exposed-room.js'
 import { copyReactStarter } from './offline-starter.js'
 import { Visitor } from './visitors.js'
 
@@ -51,10 +52,7 @@ beforeAll(async () => {
   app.write('src/room.ts', app.read('src/room.ts').replace(/.*(comity\/mailbox|mailbox: mailbox).*\n/g, ''))
   const page = app.read('src/app.tsx').replace('<Note />', '<Diagram /><Note />')
   app.write('src/app.tsx', `import { Diagram } from './diagram.tsx'\n${page}`)
-  app.write(
-    'src/main.tsx',
-    app.read('src/main.tsx').replace(/.*await joinRoom.*\n/, '$&Object.assign(window, { room })\n'),
-  )
+  exposeRoom(app)
 })
 afterAll(() => app.remove())
 

@@ -12,6 +12,7 @@ import { blockOf } from '../recipes/blocks.js'
 import { everyNth, isThorough } from '../thorough.js'
 import { expect, samplesOf } from '../tools/desk.js'
 import { Project } from '../tools/project.js'
+import { exposeRoom } from './exposed-room.js'
 import { copyReactStarter } from './offline-starter.js'
 import { Visitor } from './visitors.js'
 
@@ -24,11 +25,9 @@ let app: Project
 beforeAll(async () => {
   ;[maker, app] = [new Project(), new Project()]
   await copyReactStarter(app)
-  const applause = samplesOf('tutorial.md').find((sample) => sample.includes('Applause'))
-  const added = `${applause}\nObject.assign(window, { room })\n`
-  app.write(
-    'src/main.tsx',
-    app.read('src/main.tsx').replace(/.*await joinRoom.*\n/, (line) => line + added),
+  exposeRoom(
+    app,
+    samplesOf('tutorial.md').find((sample) => sample.includes('clap.onclick')),
   )
 })
 afterAll(() => Promise.all([maker.remove(), app.remove()]))
@@ -104,8 +103,7 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     for (let claps = 0; claps < 2; claps++) await ann.press('Applause')
     await ann.page.evaluate(() => Promise.all(['title', 'place'].map((key) => room.store.set(key, 'of Ann'))))
     await ann.sees('Applause: 3')
-    await ann.sees('This page may lack what the others did')
-    if (hosting === 'npm run dev') await ann.sees('People who are not here will not see new work yet')
+    await ann.sees(`Saved on this device · ${hosting === 'npm run dev' ? 'The server does not answer' : 'Only this'}`)
     await photograph(ann, 'alone')
 
     await bob.open(link)
@@ -117,11 +115,13 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     for (const one of [ann, bob]) await one.sees('Applause: 6')
 
     const conflict = bob.page.getByRole('alert')
-    for (const heading of ['Conflict 1 of 2', 'Conflict']) {
-      await expect(conflict.getByRole('heading')).toHaveText(heading)
+    let answered = 'no key yet'
+    for (let count = 0; count < 2; count++) {
+      await expect(conflict).not.toContainText(answered)
       await expect(conflict.getByRole('definition')).toHaveText(['of Ann', 'of Bob'])
       await photograph(bob, 'conflict')
-      await bob.press((await conflict.innerText()).includes('title') ? 'Use the other value' : 'Keep the current value')
+      answered = (await conflict.innerText()).includes('“title”') ? '“title”' : '“place”'
+      await bob.press(answered === '“title”' ? 'Use the other value' : 'Keep the current value')
     }
     await expect(bob.page.getByRole('alert')).toHaveCount(0)
     const stored = await ann.page.evaluate(() =>
@@ -177,40 +177,45 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     await bob.sees('You speak')
   })
 
-  it("her only partner's lid closes: the page says why it waits, and one click goes on", async () => {
+  it("her only partner's lid closes: she goes on, without a server after one click", async () => {
     const { ann, bob } = await meet()
     await bob.closeLid()
     for (const button of ['Applause', 'Speak']) await ann.press(button)
-    for (const text of ['waits for the other members', 'Not available', 'The others do not answer', 'not saved yet'])
-      await ann.sees(text)
-    await photograph(ann, 'waiting')
-    await ann.press('Go on without them')
+    if (hosting !== 'npm run dev') {
+      for (const text of ['Saving… · The microphone waits for the other members', 'Not available', 'go on alone'])
+        await ann.sees(text)
+      await photograph(ann, 'waiting')
+      await ann.press('Go on without them')
+    }
     for (const text of ['You speak', 'Applause: 2']) await ann.sees(text)
     bob.mend()
     for (const text of ['Another page speaks', 'Applause: 2']) await bob.sees(text)
     await ann.sees('You speak')
   })
 
-  it.runIf(hosting === 'npm run dev')("README's quiz opens for a lone player, and goes on by a reload", async () => {
-    app.write('quiz.ts', blockOf('README.md', 'buzzer').text)
-    app.write('quiz.html', '<body><script type="module" src="/quiz.ts"></script></body>')
-    const [ann, bob] = [new Visitor(maker.folder), new Visitor(maker.folder)]
-    const buzz = async (one: Visitor) => {
-      await one.press('Buzz')
-      for (const text of ['Your answer!', 'Buzz']) await one.sees(text)
-    }
-    for (const isReturn of [false, true]) {
-      if (isReturn) for (const one of [ann, bob]) await one.close()
-      for (const one of [ann, bob]) {
-        await one.open(`${url}quiz.html`)
-        await buzz(one)
+  it.runIf(hosting === 'npm run dev')(
+    "README's quiz opens for a lone player, and goes on without a sleeper",
+    async () => {
+      app.write('src/quiz.ts', blockOf('README.md', 'buzzer').text)
+      app.write('quiz.html', '<body><script type="module" src="/src/quiz.ts"></script></body>')
+      const [ann, bob] = [new Visitor(maker.folder), new Visitor(maker.folder)]
+      const buzz = async (one: Visitor) => {
+        await one.press('Buzz')
+        for (const text of ['Your answer!', 'Buzz']) await one.sees(text)
       }
-    }
-    await ann.closeLid()
-    await bob.sees('Waiting for the others')
-    await bob.page.reload()
-    await buzz(bob)
-  })
+      let link = `${url}quiz.html`
+      for (const isReturn of [false, true]) {
+        if (isReturn) for (const one of [ann, bob]) await one.close()
+        for (const one of [ann, bob]) {
+          await one.open(link)
+          await buzz(one)
+          link = one.page.url()
+        }
+      }
+      await ann.closeLid()
+      await buzz(bob)
+    },
+  )
 
   it("a developer clears the site's data: her room comes from the mailbox, or one click starts it again", async () => {
     const ann = new Visitor(maker.folder)
@@ -225,7 +230,7 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     const session = await ann.page.context().newCDPSession(ann.page)
     await session.send('Storage.clearDataForOrigin', { origin: new URL(url).origin, storageTypes: 'all' })
     await ann.open(link)
-    await ann.sees(hasMailbox ? 'Applause: 1' : 'No member was found')
+    await ann.sees(hasMailbox ? 'Applause: 1' : 'You can begin with an empty room')
     await photograph(ann, hasMailbox ? 'restored' : 'no-member')
     if (!hasMailbox) await ann.press('Start this room again')
     await ann.press('Speak')

@@ -12,7 +12,7 @@ import { pack } from '../tools/pack.js'
 import { ours, type Project } from '../tools/project.js'
 
 /**
- * A member's page has each kind of data, and the starters' line about the mailbox. With `?ticket` it is a guest's. With
+ * A member's page has each kind of data, and says where its work is. With `?ticket` it is a guest's. With
  * `?bare` it opens no document, and with `?list` it joins no room.
  */
 const source = `
@@ -22,14 +22,9 @@ const source = `
   import { replicate } from 'comity/reducer'
   import { ComityProvider } from 'comity/yjs'
   import { Doc } from 'yjs'
-  import { showDelivery } from './delivery.ts'
   import { initial, reduce } from './rules.ts'
 
-<<<<<<< Updated upstream
-  const { signaling, ticket, changes } = Object.fromEntries(new URLSearchParams(location.search))
-=======
-  const { signaling, ticket, bare, list } = Object.fromEntries(new URLSearchParams(location.search))
->>>>>>> Stashed changes
+  const { signaling, ticket, changes, bare, list } = Object.fromEntries(new URLSearchParams(location.search))
   const line = () => document.body.appendChild(document.createElement('p'))
 
   async function openAsGuest() {
@@ -50,14 +45,14 @@ const source = `
     const guests = serveGuests(room)
     guests.share('title', title, { view: (found) => found?.value })
 
-    const [content, saving] = [line(), line()]
+    const [content, saving, work] = [line(), line(), line()]
     const draw = () => {
       content.textContent = [title.current?.value, place.current, game.current.seats.w?.name, note].join(' / ')
     }
     for (const view of [title, place, game]) view.subscribe(draw)
     note.observe(draw)
     room.unsaved.subscribe((count) => (saving.textContent = count > 0 ? 'Saving…' : ''))
-    showDelivery(room, document.body)
+    observeSaving(room).subscribe(({ state, error }) => (work.textContent = 'Work: ' + state + ', ' + (error?.reason ?? 'fine')))
     Object.assign(window, { room, place, game, note, guests, box: observeMailbox(room), saving: observeSaving(room) })
   }
 
@@ -70,7 +65,6 @@ export async function publishTrip(project: Project): Promise<string> {
   const { devDependencies } = JSON.parse(read('package.json'))
   const packages = ['yjs', 'y-indexeddb', 'y-protocols', 'chess.js'].map((name) => `${name}@${devDependencies[name]}`)
   await project.install((await pack(project.folder)).tarball, ...packages)
-  for (const file of ['delivery.ts', 'status.ts']) project.write(file, read(`starter/common/src/${file}`))
   project.write('rules.ts', read('examples/chess/rules.ts'))
   project.write('trip.ts', source)
   project.write('index.html', '<meta charset="utf-8"><body><script type="module" src="./trip.ts"></script></body>')

@@ -8,10 +8,11 @@ import { blockOf } from '../recipes/blocks.js'
 import { atDesk, type Desk, expect, samplesOf } from '../tools/desk.js'
 import type { Project } from '../tools/project.js'
 
-/** Works for both templates. Only the plain one gets the feature of step 4. */
+/** Works for both templates. */
 export async function followTutorial(app: Project): Promise<void> {
-  const [create, fromTarball, lan, feature, test, deploy, settings = '', build, ...more] = samplesOf('tutorial.md')
-  expect([create, fromTarball, lan, test, deploy, build, more]).toEqual([
+  const samples = samplesOf('tutorial.md')
+  const sampleWith = (text: string): string => samples.find((sample) => sample.includes(text)) ?? ''
+  expect(samples.filter((sample) => /^np[mx] /.test(sample))).toEqual([
     'npm ci\nnpm run create -- ../my-app --cloudflare\ncd ../my-app\nnpm run dev',
     'npx --package ./comity-VERSION.tgz comity create my-app --cloudflare',
     'npm run lan',
@@ -19,7 +20,6 @@ export async function followTutorial(app: Project): Promise<void> {
     // `test/cloudflare` runs this step.
     'npm run deploy',
     'npm run build',
-    [],
   ])
 
   await atDesk(app.folder, async (desk) => {
@@ -33,6 +33,7 @@ export async function followTutorial(app: Project): Promise<void> {
     await typeTogether(desk)
     await b.goto(a.url().slice(0, -5))
     await expect(b.locator('#status')).toContainText('This invite link is incomplete')
+    await keepRooms(desk, local)
 
     const { url, output } = await desk.start('run', 'lan', '--', '--host', '127.0.0.1', '--port', '0')
     expect(url).toMatch(/^https:/)
@@ -42,25 +43,31 @@ export async function followTutorial(app: Project): Promise<void> {
     const code = (await a.locator('img').getAttribute('src')) ?? ''
     expect(decodeURIComponent(code)).toContain(encodeQR(a.url(), 'svg', { border: 4 }))
 
-    if (!app.read('index.html').includes('main.tsx')) {
-      const oldScript = /assets\/index-.*?\.js/.exec(app.read('dist-lan/index.html'))?.[0]
+    const isReact = app.read('index.html').includes('main.tsx')
+    const oldScript = /assets\/index-.*?\.js/.exec(app.read('dist-lan/index.html'))?.[0]
+    if (isReact) {
+      app.write('src/applause.tsx', sampleWith('function Applause'))
+      const page = app.read('src/app.tsx').replace('<Microphone />', '<Microphone /><Applause />')
+      app.write('src/app.tsx', `import { Applause } from './applause.tsx'\n${page}`)
+    } else {
+      const feature = sampleWith('clap.onclick')
       app.write(
         'src/main.ts',
-        app.read('src/main.ts').replace(/.*await joinRoom.*\n/, (line) => `${line}${feature}\n`),
+        app.read('src/main.ts').replace(/.*await join\(.*\n/, (line) => `${line}${feature}\n`),
       )
-      await expect.poll(output).toContain('Built again')
-      expect(app.read(`dist-lan/${oldScript}`)).toContain('microphone')
-      // One write can start two builds, of which the first has read an empty file.
-      await expect(async () => {
-        for (const page of [a, b]) await page.reload()
-        for (const page of [a, b]) await expect(page.locator('main')).toContainText('Applause', { timeout: 20_000 })
-      }).toPass({ timeout: 120_000 })
-      for (const page of [a, b]) await press(page, 'Applause')
-      for (const page of [a, b]) await expect(page.getByText('Applause: 2')).toBeVisible()
     }
+    await expect.poll(output).toContain('Built again')
+    expect(app.read(`dist-lan/${oldScript}`)).toContain('microphone')
+    // One write can start two builds, of which the first has read an empty file.
+    await expect(async () => {
+      for (const page of [a, b]) await page.reload()
+      for (const page of [a, b]) await expect(page.locator('main')).toContainText('Applause', { timeout: 20_000 })
+    }).toPass({ timeout: 120_000 })
+    for (const page of [a, b]) await press(page, 'Applause')
+    for (const page of [a, b]) await expect(page.getByText('Applause: 2')).toBeVisible()
   })
   await app.run('npm', 'test')
-  await atDesk(app.folder, (desk) => publish(desk, app, settings))
+  await atDesk(app.folder, (desk) => publish(desk, app, sampleWith('VITE_RELAYS')))
 }
 
 /** The README's sample, pasted over the app, works on a static host that has no `/signal`. */
@@ -105,21 +112,21 @@ async function publish(desk: Desk, app: Project, settings: string): Promise<void
   for (const relay of relays) expect(relay.counts).toMatchObject({ refusals: 0, bans: 0, sockets: 2 })
 
   // An invitation waits while its room's only member is away.
-  await a.getByRole('link', { name: 'Start a new room' }).click()
-  await expect(a.locator('#status')).toHaveText('Only this page is here')
+  for (const name of ['Your rooms', 'New']) await follow(a, name)
+  await expect(a.locator('#status')).toContainText('Only this page is here')
   const invitation = a.url()
   await a.goto('about:blank')
   await b.goto(invitation)
   await expect(b.locator('#status')).toHaveText('Waiting for a member to open this room')
   await a.goto(invitation)
-  await expect(b.locator('#status')).toHaveText('2 pages are here')
+  await expect(b.locator('#status')).toContainText('2 pages are here')
 
   const [useless, dead] = [await startRelay(proofOfWork), await startRelay(strfry())]
   desk.defer(useless.close)
   await dead.close()
   nameRelays(useless.url, dead.url)
   await build(dead.url)
-  await a.goto(url)
+  await a.goto(`${url}#new`)
   for (const words of ['Still looking for other pages', 'pow: 28', useless.url, dead.url])
     await expect(a.locator('#status')).toContainText(words)
   await expect(a.getByLabel('Note')).toBeEditable()
@@ -130,12 +137,12 @@ async function publish(desk: Desk, app: Project, settings: string): Promise<void
 
 /** The first page makes a room and invites the second. They share the note, and take turns at the microphone. */
 async function share({ a, b }: Pick<Desk, 'a' | 'b'>, url: string): Promise<void> {
-  await a.goto(url)
-  await expect(a.locator('#status')).toHaveText('Only this page is here')
+  await a.goto(`${url}#new`)
+  await expect(a.locator('#status')).toContainText('Only this page is here')
   await a.getByLabel('Note').fill('Ship it')
   await b.goto(await a.getByLabel('Invite link').inputValue())
   await expect(b.getByLabel('Note')).toHaveText('Ship it')
-  await expect(b.locator('#status')).toHaveText('2 pages are here')
+  await expect(b.locator('#status')).toContainText('2 pages are here')
   for (const [page, button, words] of [
     [a, 'Speak', 'Another page speaks'],
     [b, 'Speak', 'Another page speaks, 1 waiting'],
@@ -151,16 +158,55 @@ async function share({ a, b }: Pick<Desk, 'a' | 'b'>, url: string): Promise<void
 /** The second page opens an invitation after the first has left. */
 async function inviteLater({ a, b }: Desk, url: string): Promise<void> {
   await a.goto(url)
-  await expect(a.locator('#status')).toHaveText('Only this page is here')
+  await expect(a.locator('#status')).toHaveText('Saved · Only this page is here')
   // Polling from outside could miss so short a notice.
   const saving = a.waitForFunction(() => /Saving….*For later/s.test(document.body.innerText))
   await Promise.all([saving, a.getByLabel('Note').fill('For later')])
-  await expect(a.getByText('Saving…')).toBeHidden()
+  await expect(a.locator('#status')).toContainText('Saved · ')
   const invitation = a.url()
   await a.goto('about:blank')
   await b.goto(invitation)
   await expect(b.getByLabel('Note')).toHaveText('For later')
-  await expect(b.locator('#delivery')).toHaveText('Saved work reaches people who come later.')
+  await expect(b.locator('#status')).toContainText('Saved · ')
+}
+
+/** The second page has opened two invitations and a broken link. It makes rooms offline, and removes some. */
+async function keepRooms({ a, b }: Desk, url: string): Promise<void> {
+  const row = (title: string) => b.locator('section', { hasText: title })
+  const remove = (title: string) => row(title).getByRole('button', { name: 'Remove from this device' }).click()
+  const shared = a.url()
+  await b.goto(url)
+  await expect(b.locator('h2')).toHaveText(['Ada says: Ship it on Friday', 'For later'])
+  await follow(b, 'For later')
+  await expect(b.locator('#status')).toContainText('Saved · ')
+
+  await b.context().setOffline(true)
+  const links: string[] = []
+  for (const title of ['Milk', 'A mistake']) {
+    for (const name of ['Your rooms', 'New']) await follow(b, name)
+    await b.getByLabel('Note').fill(title)
+    await expect(b.locator('#status')).toHaveText('Saved on this device · You are offline')
+    links.push(b.url())
+  }
+  await follow(b, 'Your rooms')
+  for (const title of ['Milk', 'A mistake']) {
+    await expect(row(title)).toContainText('Not sent yet')
+    await remove(title)
+    await press(b, title === 'Milk' ? 'Keep' : 'Remove anyway')
+  }
+  await expect(row('A mistake')).toBeHidden()
+
+  await b.context().setOffline(false)
+  await expect(row('Milk').getByText('Not sent yet')).toBeHidden()
+  await remove('Milk')
+  await expect(row('Milk')).toBeHidden()
+  await a.goto(links[0] ?? '')
+  await expect(a.getByLabel('Note')).toHaveText('Milk')
+  // The link of a removed room is an invitation, also for the browser that has made it.
+  await b.goto(links[1] ?? '')
+  await expect(b.locator('#status')).toHaveText('Waiting for a member to open this room')
+  await b.goto(shared)
+  await expect(b.getByLabel('Note')).toContainText('Ship it')
 }
 
 /** Both pages type at once, one at each end of the note. Each keeps its letters and its caret. */
@@ -169,6 +215,10 @@ async function typeTogether({ a, b }: Desk): Promise<void> {
   await b.getByLabel('Note').press('End')
   await Promise.all([a.keyboard.type('Ada says: '), b.keyboard.type(' on Friday')])
   for (const page of [a, b]) await expect(page.getByLabel('Note')).toHaveText('Ada says: Ship it on Friday')
+}
+
+function follow(page: Page, name: string): Promise<void> {
+  return page.getByRole('link', { name, exact: true }).click()
 }
 
 function press(page: Page, name: string): Promise<void> {

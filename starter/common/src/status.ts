@@ -1,52 +1,46 @@
-import { type LockObservation, type Room, RoomAuthError, SignalingError, type Waiting } from 'comity'
+import { type LockObservation, type Room, RoomAuthError, type Waiting } from 'comity'
+import { MailboxError, type SavingStatus } from 'comity/mailbox'
 
-const reasons: Record<Waiting['reason'], string> = {
-  loading: 'Connecting…',
-  'no-member': 'Waiting for a member to open this room',
-  'no-quorum': 'The microphone waits for the other members to come back',
-  unreachable: 'Cannot connect to the other members',
-}
+/** A box with a button for each choice. */
+export type Question = { title?: string; text: string; values?: string[][]; choices: Record<string, () => unknown> }
 
-/** Whether the browser knows that it has no network. False in a test without a browser. */
-export function isOffline(): boolean {
-  return globalThis.navigator?.onLine === false
-}
+const work = { loading: 'Opening…', saving: 'Saving…', local: 'Saved on this device', saved: 'Saved' }
 
-/** Calls `update` when `isOffline` changes. Returns a function that ends this. */
-export function watchNetwork(update: () => void): () => void {
-  const stop = new AbortController()
-  for (const type of ['online', 'offline']) globalThis.addEventListener?.(type, update, { signal: stop.signal })
-  return () => stop.abort()
-}
+/** `failure` is the last error of signaling, or empty. */
+type Facts = { saving: SavingStatus; waiting: Waiting | null; isOnline: boolean; failure: string }
 
-/** Tells `show` how many pages are here, or why the room is not ready. Returns the listener for `onWaiting`. */
-export function watchStatus(room: Room, show: (text: string) => void): (why: Waiting) => void {
-  let reason = reasons.loading
-  let failure = ''
-  const update = (): void => {
-    if (room.status === 'ready') {
-      reason = reasons.loading
-      failure = ''
-    }
-    const pages = room.members.current.filter(({ connected, keeper }) => connected && !keeper).length
-    if (room.error) show(describeError(room.error))
-    else if (isOffline()) show('You are offline')
-    else if (room.status !== 'ready') show(failure || reason)
-    else show(pages > 1 ? `${pages} pages are here` : 'Only this page is here')
+/** The status line: where this browser's work is, and why the page waits. */
+export function describeStatus(
+  room: Room,
+  { saving: { state, error }, waiting: why, isOnline, failure }: Facts,
+): string {
+  if (room.error) return describeError(room.error)
+  const pages = room.members.current.filter(({ connected, keeper }) => connected && !keeper).length
+  function cause(): string {
+    // A ready room has a reason only while a call waits for the server.
+    if (why && room.status === 'ready') return 'The microphone waits for a connection'
+    if (!isOnline) return 'You are offline'
+    if (error instanceof MailboxError && error.reason === 'unreachable') return 'The server does not answer'
+    if (failure && room.status !== 'ready') return `Still looking for other pages. Last error: ${failure}`
+    if (why?.reason === 'no-quorum') return 'The microphone waits for the other members to come back'
+    if (why?.reason === 'no-member') return 'Waiting for a member to open this room'
+    if (why?.reason === 'unreachable') return 'Cannot connect to the other members'
+    if (error && state === 'saved') return 'The server has lost a copy, so earlier work may be missing'
+    if (error) return `Absent people will not see new work yet: ${error.message}`
+    if (room.status !== 'ready') return 'Connecting…'
+    return pages > 1 ? `${pages} pages are here` : 'Only this page is here'
   }
-  watchNetwork(update)
-  room.observeStatus().subscribe(update)
-  room.members.subscribe(update)
-  // With dead relays, `onWaiting` only says that no member is found. This event names the cause.
-  room.addEventListener('error', ({ detail }) => {
-    console.warn(detail)
-    if (detail instanceof SignalingError) failure = `Still looking for other pages. Last error: ${detail.message}`
-    update()
-  })
-  return (why) => {
-    reason = reasons[why.reason]
-    update()
-  }
+  // A page that does not have the room yet must not call it saved.
+  return room.members.current.length > 0 ? `${work[state]} · ${cause()}` : cause()
+}
+
+/** Without a server, only a person can decide that the others will not come. The page asks after `delay` ms. */
+export function wayOut(room: Room): Question & { delay: number } {
+  const go = () => room.recover({ acceptDataLoss: true, create: true })
+  // Shorter outages mostly end by themselves. A page without the room has already looked for a member for 10 s.
+  return room.members.current.length > 0
+    ? { text: 'You can go on alone, and merge later.', choices: { 'Go on without them': go }, delay: 10_000 }
+    : { text: 'You can begin with an empty room.', choices: { 'Start this room again': go }, delay: 0 }
 }
 
 /** Which page holds the microphone, and how many wait for it. */
@@ -59,7 +53,7 @@ export function describeMicrophone(room: Room, { holder, waiters, mine, isLive }
   return waiters.length > 0 ? `${speaker}, ${waiters.length} waiting` : speaker
 }
 
-/** Why the room cannot be opened. */
+/** An error, in words for a person. */
 export function describeError(error: unknown): string {
   if (error instanceof RoomAuthError) return 'This invite link is incomplete. Ask for it again.'
   return error instanceof Error ? error.message : String(error)

@@ -1,17 +1,21 @@
-import type { Room } from 'comity'
+import { join, type Room, type Waiting } from 'comity'
+import { element, fromTemplate } from './dom.ts'
+import { showConflicts, showStatus, showWayOut } from './header.ts'
 import { copyInvite, inviteCode, inviteHint, isLocal } from './invite.ts'
+import { showList } from './list.ts'
 import { showNote } from './note.ts'
-import { showNotices } from './notices.ts'
-import { joinRoom, meeting, readLink } from './room.ts'
+import { hasServer, meeting, name, roomOptions } from './room.ts'
+import { listRooms } from './rooms.ts'
 import { describeError, describeMicrophone } from './status.ts'
 
-const element = <T extends HTMLElement>(id: string): T => document.getElementById(id) as T
+const main = document.querySelector('main') as HTMLElement
 
 /** A lock: one page holds it, and the others wait in line. */
 function showMicrophone(room: Room): void {
+  const line = element('microphone')
   room.locks.observe('microphone').subscribe((view) => {
-    element('microphone').textContent = describeMicrophone(room, view)
-    element('microphone').parentElement?.classList.toggle('stale', !view.isLive)
+    line.textContent = describeMicrophone(room, view)
+    line.parentElement?.classList.toggle('stale', !view.isLive)
   })
   const button = element('speak')
   button.onclick = async function speak() {
@@ -42,23 +46,37 @@ function showInvite(): void {
   element('copy').onclick = async () => (element('copy').textContent = await copyInvite())
 }
 
-function showStatus(text: string): void {
-  element('status').textContent = text
-}
-
-async function start(): Promise<void> {
-  const room = await joinRoom(await readLink(), showStatus)
-  showNotices(room, element('notices'))
-  showNote(room, element('note'))
-  room.unsaved.subscribe((count) => (element('saving').hidden = count === 0))
+/** Opens the room of the address, until `signal` aborts. */
+async function showRoom(signal: AbortSignal): Promise<void> {
+  main.replaceChildren(fromTemplate('room'))
+  let onWaiting = (_why: Waiting): void => {}
+  const room = await join(name, { ...(await roomOptions()), onWaiting: (why) => onWaiting(why) })
+  main.querySelector('header')?.classList.remove('opening')
+  onWaiting = showStatus(room, signal)
+  if (!hasServer) showWayOut(room, signal)
+  showConflicts(room)
+  signal.addEventListener('abort', showNote(room, element('note')))
+  signal.addEventListener('abort', () => room.leave())
   showMicrophone(room)
   showInvite()
 }
 
-// A link that is pasted into an open page changes only the part after the #, which loads nothing.
-addEventListener('hashchange', () => location.reload())
-start().catch((error: unknown) => {
+function showFailure(error: unknown): void {
   console.error(error)
-  showStatus(describeError(error))
-  for (const section of document.querySelectorAll('section')) section.remove()
-})
+  main.replaceChildren(fromTemplate('room'))
+  element('status').textContent = describeError(error)
+}
+
+let view = new AbortController()
+
+/** The bare address lists this browser's rooms. A first visit has none, and gets a new one. */
+async function show(): Promise<void> {
+  view.abort()
+  view = new AbortController()
+  if (!location.hash && listRooms().length > 0) showList(main)
+  else await showRoom(view.signal)
+}
+
+// A link changes only the part after the #, which loads nothing, so it also works offline.
+let shown = show().catch(showFailure)
+addEventListener('hashchange', () => (shown = shown.then(show).catch(showFailure)))

@@ -1,51 +1,32 @@
-import type { Room } from 'comity'
-import { RoomProvider, useLock, useObservable, useRoom } from 'comity/react'
+import { RoomProvider, useLock, useRoom } from 'comity/react'
 import { type ReactNode, useEffect, useRef, useState } from 'react'
+import { Header, Status } from './header.tsx'
 import { copyInvite, inviteCode, inviteHint, isLocal } from './invite.ts'
 import { showNote } from './note.ts'
-import { showNotices } from './notices.ts'
-import { meeting } from './room.ts'
+import { meeting, name, type optionsOf } from './room.ts'
 import { describeMicrophone } from './status.ts'
 
-/** The whole page. Components below the provider use the hooks of Comity, and appear once there is a room. */
-export function App({ room, status }: { room: Room | null; status: string }): ReactNode {
+/** A room's page. Components below the provider use the hooks of Comity, and appear once there is a room. */
+export function App({ options }: { options: ReturnType<typeof optionsOf> }): ReactNode {
   return (
-    <>
-      <header>
-        <h1>Stand-up</h1>
-        <p id="status" role="status">
-          {status}
-        </p>
-        {room && <Notices room={room} />}
-      </header>
-      <RoomProvider room={room}>
-        <Note />
-        <Microphone />
-        <Invite />
-      </RoomProvider>
-      <footer>
-        {meeting.description} <a href="./">Start a new room</a>
-      </footer>
-    </>
+    <RoomProvider name={name} options={options} fallback={<Header status="Opening…" />}>
+      <Status />
+      <Note />
+      <Microphone />
+      <Invite />
+      <footer>{meeting.description}</footer>
+    </RoomProvider>
   )
-}
-
-/** Whether work reaches absent people, a way out of a long wait, and the writes that conflict after a time apart. */
-function Notices({ room }: { room: Room }): ReactNode {
-  const parent = useRef<HTMLDivElement>(null)
-  useEffect(() => showNotices(room, parent.current as HTMLElement), [room])
-  return <div ref={parent} />
 }
 
 /** A shared text: all pages may type at once, also offline. */
 function Note(): ReactNode {
   const room = useRoom()
-  const isSaving = useObservable(room.unsaved, (count) => count > 0)
   const parent = useRef<HTMLDivElement>(null)
   useEffect(() => showNote(room, parent.current as HTMLElement), [room])
   return (
     <section>
-      <h2>Note {isSaving && <small>Saving…</small>}</h2>
+      <h2>Note</h2>
       <div id="note" ref={parent} />
     </section>
   )

@@ -1,27 +1,24 @@
-import { type ComponentProps, StrictMode } from 'react'
+import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
 import { App } from './app.tsx'
-import { joinRoom, readLink } from './room.ts'
+import { Header } from './header.tsx'
+import { List } from './list.tsx'
+import { roomOptions } from './room.ts'
+import { listRooms } from './rooms.ts'
 import { describeError } from './status.ts'
 
-const root = createRoot(document.querySelector('main') as HTMLElement)
-const props: ComponentProps<typeof App> = { room: null, status: 'Connecting…' }
+const fail = (error: unknown): void => {
+  console.error(error)
+  root.render(<Header status={describeError(error)} />)
+}
+const root = createRoot(document.querySelector('main') as HTMLElement, { onUncaughtError: fail })
 
-function render(changes: Partial<typeof props>): void {
-  Object.assign(props, changes)
-  root.render(
-    <StrictMode>
-      <App {...props} />
-    </StrictMode>,
-  )
+/** The bare address lists this browser's rooms. A first visit has none, and gets a new one. */
+async function show(): Promise<void> {
+  const page = !location.hash && listRooms().length > 0 ? <List /> : <App options={await roomOptions()} />
+  root.render(<StrictMode>{page}</StrictMode>)
 }
 
-async function start(): Promise<void> {
-  render({})
-  const room = await joinRoom(await readLink(), (status) => render({ status }))
-  render({ room })
-}
-
-// A link that is pasted into an open page changes only the part after the #, which loads nothing.
-addEventListener('hashchange', () => location.reload())
-start().catch((error: unknown) => render({ status: describeError(error) }))
+// A link changes only the part after the #, which loads nothing, so it also works offline.
+addEventListener('hashchange', () => show().catch(fail))
+show().catch(fail)

@@ -6,6 +6,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { boardSource, playBoard, press } from '../../package/board.js'
+import { exposeRoom } from '../../package/exposed-room.js'
 import { samplesOf } from '../../tools/desk.js'
 import { build, pack } from '../../tools/pack.js'
 import { Project } from '../../tools/project.js'
@@ -22,9 +23,9 @@ const applaud = `new Promise((resolve) => {
   }, 250)
 })`
 
-function allShow(pages: readonly HomePage[], selector: string, text: string): Promise<boolean> {
+function allShow(pages: readonly HomePage[], selector: string, text: RegExp): Promise<boolean> {
   const texts = () => Promise.all(pages.map((page) => page.locator(selector).innerText()))
-  return until(async () => (await texts()).every((shown) => shown.startsWith(text)), 60_000)
+  return until(async () => (await texts()).every((shown) => text.test(shown)), 60_000)
 }
 
 await situation(
@@ -35,9 +36,12 @@ await situation(
     rmSync(app.folder, { recursive: true })
     await maker.run(maker.own('comity'), 'create', app.folder, '--react')
     app.write('.env.production', `VITE_SIGNALING=/signal\nVITE_STUN=stun:${serverAddress}\n`)
-    const button = samplesOf('tutorial.md').find((sample) => sample.includes('Applause'))
+    exposeRoom(
+      app,
+      samplesOf('tutorial.md').find((sample) => sample.includes('clap.onclick')),
+    )
     const sources = {
-      applause: app.read('src/main.tsx').replace(/.*await joinRoom.*\n/, (line) => `${line}${button}\n`),
+      applause: app.read('src/main.tsx'),
       cards: boardSource.replace('signaling:', 'iceServers: [{ urls: meeting.stun }], signaling:'),
     }
     for (const [name, source] of Object.entries(sources)) {
@@ -63,23 +67,23 @@ await situation(
     await Promise.all([press(cy, 'Away'), givenUp])
     homes[2].line({ loss: 0 })
     await cy.reload()
-    expect(await allShow([ann, ben, cy], '#moves', '31'), '30 offline moves arrive at the next visit')
+    expect(await allShow([ann, ben, cy], '#moves', /^31/), '30 offline moves arrive at the next visit')
 
     const pages = [ann, ben, cy, await homes[3].page(), await homes[4].page()]
     await ann.goto(`${origin}/applause/`)
-    await allShow([ann], '#status', 'Only this page')
+    await allShow([ann], '#status', /Only this page/)
     for (const page of pages.slice(1)) await page.goto(ann.url())
-    expect(await allShow(pages, '#status', '5 pages'), 'five pages meet')
+    expect(await allShow(pages, '#status', /5 pages/), 'five pages meet')
     const clickedAt = Math.max(...(await Promise.all(pages.map((page) => page.evaluate<number>(applaud)))))
-    const isFull = await allShow(pages, 'main > button', 'Applause: 200')
+    const isFull = await allShow(pages, 'main > button', /^Applause: 200/)
     const ms = Math.max(...(await Promise.all(pages.map((page) => page.evaluate<number>('changedAt'))))) - clickedAt
     expect(isFull && ms < 25 * 80, `all show 200 clicks within 25 round trips of the last one: ${ms} ms`)
 
     await press(cy, 'Speak')
-    await allShow([cy], '#microphone', 'You speak')
+    await allShow([cy], '#microphone', /^You speak/)
     homes[2].line({ loss: 1 })
     await press(ben, 'Speak')
-    expect(await allShow([ben], '#microphone', 'You speak'), 'the next page gets the lock of a holder that is cut off')
+    expect(await allShow([ben], '#microphone', /^You speak/), 'the next page gets the lock of a holder that is cut off')
     expect((await cy.locator('#microphone').innerText()).startsWith('Please pause'), 'that holder was told to pause')
     const path = process.env['SCREENSHOT']
     if (path) await cy.screenshot({ path })

@@ -1,0 +1,22 @@
+import { fromTemplate, notice } from './dom.ts'
+import { describeVisit, type KnownRoom, listRooms } from './rooms.ts'
+import type { Question } from './status.ts'
+import { removeRoom, sendWork } from './unsent.ts'
+
+/** Lists this browser's rooms, and sends their unsent work. */
+export function showList(parent: HTMLElement): void {
+  parent.replaceChildren(fromTemplate('rooms'), ...listRooms().map(rowOf))
+}
+
+function rowOf(known: KnownRoom): Element {
+  const row = fromTemplate('known').firstElementChild as Element
+  const part = (selector: string) => row.querySelector(selector) as HTMLElement
+  const button = part('button')
+  part('a').setAttribute('href', `#${known.secret}`)
+  if (known.title) part('a').textContent = known.title
+  part('.visit').textContent = describeVisit(known)
+  sendWork(known, (isUnsent) => (part('.warning').hidden = !isUnsent)).catch(console.warn)
+  const ask = (question?: Question) => row.lastElementChild?.replaceWith(question ? notice(question) : button)
+  button.onclick = () => removeRoom(known.secret, ask, () => row.remove())
+  return row
+}

@@ -1,0 +1,22 @@
+import type { Project } from '../tools/project.js'
+
+/** Makes the React starter's room the global `room`, and runs `code` once for each room. */
+export function exposeRoom(app: Pick<Project, 'read' | 'write'>, code = ''): void {
+  app.write(
+    'src/exposed.tsx',
+    `// @ts-nocheck
+    import { useRoom } from 'comity/react'
+    import { useEffect } from 'react'
+    export function Exposed() {
+      const room = useRoom()
+      useEffect(() => {
+        if (window.room === room) return
+        window.room = room
+        ${code}
+      }, [room])
+      return null
+    }`,
+  )
+  const page = app.read('src/app.tsx').replace('<Note />', '<Note /><Exposed />')
+  app.write('src/app.tsx', `import { Exposed } from './exposed.tsx'\n${page}`)
+}
