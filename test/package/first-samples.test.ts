@@ -40,7 +40,7 @@ const stories: Record<string, Story> = {
     await shows(b, 'Save')
     await expect(field(b)).toHaveValue('Monday')
   },
-  backups: (a, b) => follow(a, b, '1 written, 0 skipped', '0 written, 1 skipped'),
+  backups: (a, b) => follow(a, b, '1 written, 0 skipped', '1 written, 0 skipped'),
   ballots: (a, b) => follow(a, b, 'accepted. Votes: 1', 'accepted. Votes: 2'),
   barriers: (a, b) => follow(a, b, 'Waiting for a second', '2 are ready'),
   calendars: (a, b) => follow(a, b, 'Booked', 'in the way: 1'),
@@ -70,7 +70,7 @@ const stories: Record<string, Story> = {
     await press(b, 'ready')
     await expect(b.getByText('webrtc').first()).toBeVisible()
   },
-  interruptions: (a, b) => follow(a, b, 'Connected', 'Connected'),
+  interruptions: (a, b) => follow(a, b, 'Ready', 'Ready'),
   async mailbox(a, b) {
     await press(a, 'Take a ticket')
     const url = a.url()
@@ -86,7 +86,6 @@ const stories: Record<string, Story> = {
     const url = a.url()
     for (const page of [b, a]) await page.goto('about:blank')
     await b.goto(url)
-    await shows(b, 'Loading')
     await expect(b.locator('body')).toHaveText('Our notes')
   },
   async pairing(a, b) {
@@ -150,7 +149,9 @@ afterAll(() => app.remove())
 
 it("each first sample passes the starter's type check, and that of the page on tests its `npm test`", async () => {
   const pages = docPages().filter((page) => page.startsWith('docs/guide/') && blocksOf(page).length > 0)
-  expect(pages.map((page) => basename(page, '.md')).sort()).toEqual([...Object.keys(stories), 'testing'].sort())
+  expect(pages.map((page) => basename(page, '.md')).sort()).toEqual(
+    [...Object.keys(stories), 'testing', 'tutorial'].sort(),
+  )
   for (const name of Object.keys(stories)) app.write(`src/sample-${name}.tsx`, sampleOf(name))
   app.write('src/room.test.ts', sampleOf('testing'))
   await app.run('npm', 'exec', '--no', 'tsc')

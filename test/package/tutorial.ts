@@ -76,6 +76,8 @@ async function pasteReadme({ a }: Desk, app: Project, url: string): Promise<void
     app.read('index.html').includes('main.tsx') ? 'src/main.tsx' : 'src/main.ts',
     blockOf('README.md', 'buzzer').text,
   )
+  // The sample takes the app's options, whose relays are dead by now.
+  app.write('.env.production', '')
   await app.run('npm', 'run', 'build')
   await a.goto(url)
   await expect(a.getByRole('button')).toHaveText('Buzz')

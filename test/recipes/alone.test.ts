@@ -1,3 +1,4 @@
+import { setImmediate as nextTask } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
 import type { JoinOptions, Room } from '../../src/index.js'
 import { abroad, allInOne, night, ready, set, storeOf, visit } from '../scenario/apart.js'
@@ -12,6 +13,7 @@ import {
   RecipeStory,
   threeTabs,
   uncaughtErrors,
+  withoutMailbox,
 } from './harness.js'
 
 const manual = [
@@ -39,7 +41,10 @@ it('a lone page shows its last title, says that it loads, and goes on until the 
   const shown = () => [...document.body.children].map(({ textContent }) => textContent)
   const join = async (_name: string, options: JoinOptions) =>
     visit(story, { ...options, signaling: 'wss://box.example/signal' } as JoinOptions, b).page.room
-  const started = story.watch(evaluate<Room>(blockOf(manual, 'words[reason]'), { document, join }, 'room'))
+  const started = story.watch(
+    evaluate<Room>(blockOf(manual, 'words[reason]'), { ...withoutMailbox, document, join }, 'room'),
+  )
+  await nextTask() // The sample awaits its options before it joins.
   await story.pass(3_000)
   expect(shown()).toEqual(['old', 'Loading'])
   const room = await story.end(started)
@@ -61,6 +66,7 @@ it('a lone page whose view has failed names the missing peer, and shows the next
     return visit(story, { until: 'local', onWaiting }, b).page.room
   }
   const started = story.watch(evaluate(blockOf(manual, 'words[reason]'), { document, join }))
+  await nextTask() // The sample awaits its options before it joins.
   await story.pass(3_000)
   expect(onWaiting.mock.calls).toMatchObject([[{ reason: 'no-quorum', missing: [a.page.peerId] }]])
   visit(story, {}, a)
@@ -94,7 +100,7 @@ it('a backup fills another room', async () => {
   const result = await story.run(
     own,
     blockOf(manual, 'other.import'),
-    { join: (name: string) => (name === 'diary' ? own : other).page.room },
+    { join: (_name: string, { secret }: JoinOptions) => (secret ? other : own).page.room },
     '[written, skipped]',
   )
   expect([result, await storeOf(story, other)]).toEqual([[3, []], { day: 'Monday', title: 'of a', note: 'of a' }])

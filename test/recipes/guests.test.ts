@@ -17,7 +17,7 @@ async function share() {
   const serve = vi.fn(serveGuests)
   async function open(link: string) {
     const [document, visit] = [blankPage(), vi.fn(party.network.page().visit)]
-    const given = { document, visit, serveGuests: serve, join: () => room, location: new URL(link), localStorage: {} }
+    const given = { document, visit, serveGuests: serve, join: () => room, location: new URL(link) }
     await party.soon(evaluate(blockOf(manual, "'/view'"), given))
     return { text: () => document.body.textContent, visiting: (await visit.mock.results[0]?.value) as Visit }
   }

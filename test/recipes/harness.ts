@@ -5,6 +5,7 @@ import { transformSync } from 'esbuild'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { checkJoin, type Joining } from '../../src/client/options.js'
 import * as comity from '../../src/index.js'
+import { mailbox } from '../../src/mailbox/index.js'
 import type { Timer } from '../../src/shared/instant.js'
 import type { SimPage } from '../../src/simulation/page.js'
 import type { SimTab } from '../../src/simulation/tab.js'
@@ -20,6 +21,18 @@ export type Given = Readonly<Record<string, unknown>>
 /** The options that the guide assumes for each sample. */
 export const guideOptions = { defaults: '2027-02' } as const
 
+/** Stands in for the starter's `./room.ts`, which the samples import. `test/package` pastes them into the real one. */
+export const starterRoom = {
+  name: 'stand-up',
+  optionsOf: (secret: string, create: boolean) =>
+    ({ ...guideOptions, secret, signaling: '/signal', mailbox: mailbox('/signal'), create }) as const,
+  roomOptions: async (): Promise<comity.JoinOptions> => starterRoom.optionsOf(await starterSecret, true),
+}
+const starterSecret = comity.createSecret(starterRoom.name)
+
+/** Replaces the starter's options for the tabs of a `Story`, which has no mailbox. */
+export const withoutMailbox = { roomOptions: async () => guideOptions } as const
+
 /** The places of the blocks that have run. */
 const ran = new Set<string>()
 
@@ -32,7 +45,7 @@ export function blankPage(): Document {
 /**
  * Runs a block as the body of an async function, without a tab. Resolves with the expression
  * `result`, which is evaluated after the last line and sees the block's own names. Imports come
- * from `given`, or else from `comity`.
+ * from `given`, or else from `comity` and `starterRoom`.
  */
 export function evaluate<T = unknown>(block: Block, given: Given, result = 'undefined'): Promise<T> {
   const names: Record<string, unknown> = { ...given }
@@ -40,14 +53,16 @@ export function evaluate<T = unknown>(block: Block, given: Given, result = 'unde
   const text = block.text.replace(/^const (\w+) = (async )?\(.*\) => .*[^{(\n]$/gm, (line, name) =>
     name in given ? '' : line,
   )
-  const body = text.replace(/^import (type )?\{([^}]*)\} from '.*$/gm, (_line, isType, list: string) => {
-    for (const name of list.split(',').map((item) => item.trim())) {
-      if (isType || !name || name.startsWith('type ')) continue
-      names[name] ??= (comity as Given)[name]
-      if (names[name] === undefined) throw new Error(`${block.at} imports ${name}, which the test does not give`)
-    }
-    return ''
-  })
+  const body = text
+    .replace(/^export /gm, '')
+    .replace(/^import (type )?\{([^}]*)\} from '.*$/gm, (_line, isType, list: string) => {
+      for (const name of list.split(',').map((item) => item.trim())) {
+        if (isType || !name || name.startsWith('type ')) continue
+        names[name] ??= (comity as Given)[name] ?? (starterRoom as Given)[name]
+        if (names[name] === undefined) throw new Error(`${block.at} imports ${name}, which the test does not give`)
+      }
+      return ''
+    })
   const source = `async function recipe() {\n${body}\nreturn (${result})\n}`
   const { code } = transformSync(source, { loader: block.extension, target: 'es2022', sourcefile: block.at })
   ran.add(block.at)
@@ -110,6 +125,7 @@ export class RecipeStory extends Story {
       return controller.signal
     }
     return {
+      ...withoutMailbox,
       room,
       locks: room.locks,
       store: room.store,

@@ -40,7 +40,7 @@ it('a guest draws one card, and gets the same one in a second tab', async () => 
   const { network, soon } = await createParty()
   async function open(browser: string, link: string): Promise<string> {
     const [{ join, visit }, document] = [network.page(browser), blankPage()]
-    const given = { join, visit, serveGuests, replicate, document, location: new URL(link), localStorage: {} }
+    const given = { join, visit, serveGuests, replicate, document, location: new URL(link) }
     await soon(evaluate(blockOf(page, "'/play'"), given))
     return document.body.textContent
   }

@@ -5,7 +5,7 @@ import { findingsOf } from '../../src/inspector/summary.js'
 import { shown } from '../../src/inspector/text.js'
 import { withAddress } from '../../src/testing/address.js'
 import { abroad, visit } from '../scenario/apart.js'
-import { blockOf, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
+import { blockOf, evaluate, itRunsEveryBlock, RecipeStory, withoutMailbox } from './harness.js'
 
 const manual = ['docs/guide/inspector.md', 'docs/reference/inspector.md']
 
@@ -15,7 +15,7 @@ it('explains a join that does not finish', async () => {
   const inspect = (room: AnyRoom) => readers.push(new RoomReader(room, () => {}))
   const join = (_name: string, options: JoinOptions) =>
     visit(story, { ...withAddress(options), create: false }).page.room
-  await evaluate(blockOf(manual, 'inspect(room)'), { inspect, join })
+  await evaluate(blockOf(manual, 'inspect(room)'), { ...withoutMailbox, inspect, join })
   await story.pass(15_000)
   expect(readers.flatMap(findingsOf).map(({ cause }) => shown(cause))).toEqual([expect.stringContaining('no copy')])
 })

@@ -2,6 +2,7 @@ import { expect, it, vi } from 'vitest'
 import { serveGuests } from '../../src/guests/index.js'
 import { createParty } from '../../src/guests/test-party.js'
 import { createSecret, type Room, roomAddress } from '../../src/index.js'
+import { mailbox } from '../../src/mailbox/index.js'
 import { blockOf, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
 
 const manual = ['docs/guide/private-rooms.md', 'docs/reference/private-rooms.md']
@@ -20,6 +21,7 @@ it('a link leads to the room of its maker, and each cut of it says so', async ()
     location: new URL(made.link),
     history: { replaceState: (_state: null, _title: string, hash: string) => (made.link += hash) },
     addEventListener() {},
+    mailbox,
     async join(name: string, options: { secret: string }) {
       made.room = await join(name, options)
       return { members: { subscribe() {} } }

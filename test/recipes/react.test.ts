@@ -13,7 +13,7 @@ import * as hooks from '../../src/react/index.js'
 import { eventually, render, type View } from '../../src/react/test-render.js'
 import { replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
-import { blockOf, evaluate, guideOptions, itRunsEveryBlock } from './harness.js'
+import { blockOf, evaluate, guideOptions, itRunsEveryBlock, starterRoom } from './harness.js'
 
 // Only the DOM of jsdom: as an environment it also replaces `URL` and `Uint8Array`, which esbuild and the harness need.
 await vi.hoisted(async () => {
@@ -53,10 +53,12 @@ function type(input: Element | null, text: string): void {
 }
 
 it('the agenda has one editor at a time, counts each like, and goes on when both are ready', async () => {
-  const mine = render(React.createElement(await component('App'), { name: 'agenda' }))
+  const drawn = vi.fn()
+  await evaluate(blockOf(manual, 'function Agenda('), { ...hooks, React, createRoot: () => ({ render: drawn }) })
+  const mine = render(drawn.mock.lastCall?.[0])
   await mine.until(/Likes: 0/)
   const theirs = renderIn(
-    await network.page().join('agenda', guideOptions),
+    await network.page().join(starterRoom.name, await starterRoom.roomOptions()),
     React.createElement(await component('Agenda')),
   )
   const [field, theirField] = [mine, theirs].map(({ element }) => element.querySelector('input'))
@@ -71,6 +73,15 @@ it('the agenda has one editor at a time, counts each like, and goes on when both
     for (const button of element.querySelectorAll('button')) button.click()
   }
   for (const { until } of [mine, theirs]) await until('Likes: 2Finish item 2')
+})
+
+it("the tutorial's applause adds up the claps of both pages", async () => {
+  const block = blockOf('docs/guide/tutorial.md', 'function Applause')
+  const applause = React.createElement(await evaluate<React.FC>(block, { ...hooks, React }, 'Applause'))
+  const views = [renderIn(own, applause), renderIn(other, applause)]
+  for (const { until } of views) await until('Applause: 0')
+  for (const { element } of [...views, ...views]) element.querySelector('button')?.click()
+  for (const { until } of views) await until('Applause: 4')
 })
 
 it('the shopping list gets an item, and its tick reaches the other page', async () => {
@@ -200,6 +211,7 @@ it("Svelte's component shares its field in both directions", async () => {
   await module.exports.unmount(mounted)
 })
 
+itRunsEveryBlock('docs/guide/tutorial.md')
 itRunsEveryBlock(manual, { 'interface Register': 'it has only types' })
 itRunsEveryBlock('docs/reference/react-flow.md', {
   'interface Register': 'test/package/react-flow.test.ts compiles it',

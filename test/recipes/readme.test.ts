@@ -1,63 +1,71 @@
-/** The README's sample is a whole app: it gets a document, and no name of its reader. */
+/** The README's samples are whole programs: they get a page, and no name of their reader. */
 import { JSDOM } from 'jsdom'
-import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import type { SimTab } from '../../src/simulation/tab.js'
-import { blockOf, itRunsEveryBlock, RecipeStory } from './harness.js'
+import { expect, it, vi } from 'vitest'
+import type { Room } from '../../src/index.js'
+import { mailbox, observeSaving } from '../../src/mailbox/index.js'
+import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
+import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
-// `join` resolves the path `/signal` against the page's address.
-beforeAll(() => void vi.stubGlobal('document', { baseURI: 'http://localhost/' }))
-afterAll(() => void vi.unstubAllGlobals())
-
-async function open(story: RecipeStory, tab: SimTab, env = { VITE_SIGNALING: '/signal' }) {
-  const { document, Event } = new JSDOM().window
-  const block = blockOf('README.md', 'buzzer')
-  await story.run(tab, { ...block, text: block.text.replace('import.meta.env', 'env') }, { document, env })
-  await story.pass(1_000)
-  const input = document.querySelector('input') as HTMLInputElement
-  const type = (text: string): void => {
-    input.value = text
-    input.dispatchEvent(new Event('input'))
+async function planQuiz() {
+  const trip = await planWitnessedTrip()
+  async function open(browser: string) {
+    const [{ document, Event }, page] = [new JSDOM().window, trip.network.page(browser)]
+    const setTimeout = vi.fn()
+    await trip.done(evaluate(blockOf('README.md', 'buzzer'), { document, join: page.join, setTimeout }))
+    const input = document.querySelector('input') as HTMLInputElement
+    const button = document.querySelector('button') as HTMLButtonElement
+    const type = (text: string): void => {
+      input.value = text
+      input.dispatchEvent(new Event('input'))
+    }
+    await trip.until(() => !input.disabled)
+    const says = (label: string) => trip.until(() => button.textContent === label)
+    return { page, input, type, button, says, endAnswer: () => setTimeout.mock.lastCall?.[0]() }
   }
-  return { input, type, button: document.querySelector('button') as HTMLButtonElement }
+  const [ann, ben] = [await open('ann'), await open('ben')]
+  for (const { says } of [ann, ben]) await says('Buzz')
+  await trip.network.advance(3_000)
+  return { ...trip, open, ann, ben }
 }
 
 it('one of two players who press at once wins the buzzer, which is then free again', async () => {
-  const story = new RecipeStory('readme', { registrar: true })
-  const [a, b] = (await story.open(1, 1)) as [SimTab, SimTab]
-  const players = [await open(story, a), await open(story, b)]
-  const labels = () => players.map(({ button }) => button.textContent).sort()
-  for (const { button } of players) button.click()
-  await story.pass(1_000)
-  expect(labels()).toEqual(['Too late', 'Your answer!'])
-  await story.pass(3_000)
-  expect(labels()).toEqual(['Buzz', 'Buzz'])
+  const { ann, ben, network } = await planQuiz()
+  for (const { button } of [ann, ben]) button.click()
+  await network.advance(1_000)
+  expect([ann, ben].map(({ button }) => button.textContent).sort()).toEqual(['Too late', 'Your answer!'])
+  for (const { endAnswer } of [ann, ben]) endAnswer()
+  for (const { says } of [ann, ben]) await says('Buzz')
 })
 
-it('a question that is typed offline outlives a reload, and reaches the other browser later', async () => {
-  const story = new RecipeStory('readme, offline', { registrar: true })
-  const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
-  story.cutOff(a, [b, c])
-  const [mine, other] = [await open(story, a), await open(story, b)]
-  mine.type('Why?')
-  await story.pass(1_000)
-  a.reload()
-  expect([(await open(story, a)).input.value, other.input.value]).toEqual(['Why?', 'Type a question'])
-  story.heal()
-  await story.until(() => other.input.value === 'Why?', 30_000)
+it('a question that is typed offline outlives its tab, and reaches the other browser later', async () => {
+  const { ann, ben, open, network, until } = await planQuiz()
+  network.goOffline('ann')
+  ann.type('Why?')
+  await network.advance(1_000)
+  ann.page.crash()
+  expect([(await open('ann')).input.value, ben.input.value]).toEqual(['Why?', 'Type a question'])
+  network.goOnline('ann')
+  await until(() => ben.input.value === 'Why?')
 })
 
-it('a player whose only partner has vanished is told so, and goes on after a reload', async () => {
-  const story = new RecipeStory('readme, alone', { registrar: true })
-  const [a, b] = (await story.open(1, 1)) as [SimTab, SimTab]
-  const waiting = (await open(story, b)).button
-  story.cutOff(a, [b])
-  await story.pass(15_000)
-  expect([waiting.textContent, waiting.disabled]).toEqual(['Waiting for the others', true])
-  b.reload()
-  const { button } = await open(story, b)
-  await story.until(() => button.textContent === 'Buzz')
-  button.click()
-  await story.until(() => button.textContent === 'Your answer!')
+it('a player whose only partner has vanished plays on', async () => {
+  const { ann, ben } = await planQuiz()
+  ann.page.crash()
+  ben.button.click()
+  await ben.says('Your answer!')
+})
+
+it('with the four options, a link opens the work of a person who has left', async () => {
+  const { network, done, until } = await planWitnessedTrip()
+  const location = new URL('https://app.example.org/')
+  const block = blockOf('README.md', 'createSecret')
+  const open = (join: unknown) => done(evaluate<Room>(block, { join, location, mailbox }, 'room'))
+  const ann = network.page('ann')
+  const room = await open(ann.join)
+  await done(room.store.set('city', 'Porto'))
+  await until(() => observeSaving(room).current.state === 'saved')
+  ann.crash()
+  expect(await done((await open(network.page('ben').join)).store.get('city'))).toMatchObject({ value: 'Porto' })
 })
 
 itRunsEveryBlock('README.md')

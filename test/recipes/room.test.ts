@@ -91,12 +91,12 @@ it('shows the banner only while the page is cut off', async () => {
   const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
   const document = blankPage()
   await story.run(a, block('Reconnecting…'), { document })
-  await story.until(() => document.body.textContent === 'Connected')
+  await story.until(() => document.body.textContent === 'Ready')
   story.cutOff(a, [b, c])
   await story.until(() => document.body.textContent === 'Reconnecting…')
   expect(a.page.room.status).toBe('no-quorum')
   story.heal()
-  await story.until(() => document.body.textContent === 'Connected', 30_000)
+  await story.until(() => document.body.textContent === 'Ready', 30_000)
 })
 
 it('a spectator gives up its vote, and takes it again', async () => {
