@@ -94,8 +94,11 @@ describe('[X10] a page that is cut off writes a draft', () => {
     const { enter, network, done, until } = await planWitnessedTrip()
     const { room, set } = await enter('ann', { whenNoQuorum: 'reject', onWaiting() {} })
     const lock = await done(room.locks.acquire('plan'))
+    const view = room.locks.observe('plan')
+    view.subscribe(() => {})
+    await until(() => view.current.isLive)
     network.goOffline('ann')
-    await until(() => lock.state === 'unsure', 1_000)
+    await until(() => lock.state === 'unsure' && !view.current.isLive, 2_000)
     await set('note', 1)
     for (const call of [room.counter('n').add(1), room.locks.acquire('other')].map((one) =>
       one.catch((error) => error),

@@ -70,6 +70,22 @@ export const mailboxMutants: readonly RoomMutant[] = [
     cites: ['X7'],
   },
   {
+    file: 'shared/unsent-marks.ts',
+    tests: story('unsent', 'keeps forget from deleting'),
+    name: 'forget deletes a room that has a mark of unsent work',
+    find: 'keys.some((key) => String(key).startsWith(markPrefix)) || ',
+    replace: '',
+    cites: ['X8'],
+  },
+  {
+    file: 'mailbox/hand-over.ts',
+    tests: story('hand-over', 'hands the documents over'),
+    name: "a new keeper does not get the box's documents",
+    find: 'if (!(await this.#sendDocuments())) return',
+    replace: '',
+    cites: ['X12'],
+  },
+  {
     file: 'cloudflare/signaling.ts',
     tests: { files: ['src/cloudflare/cloudflare.test.ts'], title: 'stored rooms' },
     name: 'a Durable Object trusts the rooms of a storage that takes no writes',

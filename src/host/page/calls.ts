@@ -359,7 +359,8 @@ export class PageSide {
     if (this.#deferred && this.#carrier?.isDone && !this.#options.awaitsLogs?.()) this.#resume()
     this.#reads.serve()
     this.#lease.deliver()
-    this.#watches.follow(this.#status.isReady)
+    // X10: a draft knows nothing of the holders and parties in other browsers.
+    this.#watches.follow(this.#status.isReady && this.#context.mail?.witness !== 'cut-off')
   }
 
   /** Called at the end of a turn. */
