@@ -14,12 +14,13 @@ const message =
  */
 export type GateState = 'open' | 'waking' | 'draft' | 'shut'
 
+/** The fork that a page asks for by itself. Any other is the app's `recover()`, apart from the founding of a draft. */
+export const ownFork = { type: 'recover', founds: 'never' } as const
+
 export interface GateOwner {
   /** Calls `show`. The calls of a visit go on before the page's listeners hear that it is ready. */
   look(): void
   isCutOff(): boolean
-  /** True while the page itself asks for a fork. */
-  isForking(): boolean
 }
 
 interface Held {
@@ -53,9 +54,9 @@ export class DraftGate implements Gate {
     return this.#state === 'draft' || this.#state === 'shut'
   }
 
-  /** True while a read of the app waits for a majority. */
-  get hasReads(): boolean {
-    return this.#reads > 0
+  /** True while a read of the app waits for a majority, and after its `recover()`. */
+  get wantsDraft(): boolean {
+    return this.#reads > 0 || this.#isLifted
   }
 
   /** A read that asks for no draft. */
@@ -96,7 +97,7 @@ export class DraftGate implements Gate {
   }
 
   send<T>(call: Call, post: () => Promise<T>): Promise<T> {
-    if (call.type === 'recover') return this.#recover(post)
+    if (call.type === 'recover' && call !== ownFork && call.founds !== 'at-once') return this.#recover(post)
     const isRead = 'consistency' in call && call.consistency !== 'local' && call !== this.#roundTrip
     if (!isRead && call.type !== 'write') return post()
     return new Promise((resolve) => {
@@ -144,12 +145,12 @@ export class DraftGate implements Gate {
     return connection.calls.send(call, post)
   }
 
-  async #recover<T>(post: () => Promise<T>): Promise<T> {
-    if (!this.#owner.isCutOff() || this.#owner.isForking()) return post()
-    const answer = this.#peer.connection.status?.phase === 'ready' ? (null as T) : await post()
+  /** The host refuses if the page is in its draft already, or is just forking it. */
+  #recover<T>(post: () => Promise<T>): Promise<T> {
+    if (!this.#owner.isCutOff() || !this.#peer.goingOn.hasRoom) return post()
     this.#isLifted = true
     this.#owner.look()
-    return answer
+    return post().catch(() => this.roundTrip().then(() => null as T))
   }
 
   #listed(): readonly { readonly id: string; readonly key: string }[] {

@@ -205,6 +205,13 @@ describe('[X10] a page that is cut off writes a draft', () => {
     },
   )
 
+  it('recover() counts also while the page is just forking its draft', async () => {
+    const { ann, done, until } = await afterLoss('follows', 'offline')
+    await until(() => ann.room.status === 'no-quorum')
+    const calls = [ann.room.store.set('note', 1), ann.room.recover({ acceptDataLoss: true }), takeSeat(ann)]
+    expect((await done(Promise.all(calls)))[2]).toBe(true)
+  })
+
   it('a new list opens offline, and is saved later', async () => {
     const { enter, visit, network } = await planWitnessedTrip()
     network.goOffline('ann')

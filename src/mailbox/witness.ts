@@ -8,7 +8,7 @@ import { answerWithin, type WitnessFacts, witnessRules } from '../client/page/wa
 import { knowsKeeper } from '../client/page/waiting/waiting.js'
 import type { MemberRecord } from '../contract/messages.js'
 import { elapsedAtMost, type Instant, type Timer } from '../shared/instant.js'
-import { DraftGate } from './draft-gate.js'
+import { DraftGate, ownFork } from './draft-gate.js'
 import type { Reader } from './reader.js'
 
 /** Time between two looks that no event causes, ms. No event tells that signaling has fallen silent, and at the start a person waits. */
@@ -57,7 +57,6 @@ export class Witness {
     this.#gate = new DraftGate(peer, {
       look: this.look,
       isCutOff: () => this.#state === 'cut-off',
-      isForking: () => this.#retryAt === never,
     })
     peer.connection.listen({ status: this.look, members: this.look, ended: this.look })
   }
@@ -128,7 +127,7 @@ export class Witness {
     else if (this.#lostAt === never) this.#lostAt = this.#pingAt = now
     if (isReady) this.#triedSince = never
     this.#wasReady ||= isReady
-    const hasCalls = connection.isWanted || connection.predictions.isWaiting || this.#gate.hasReads
+    const hasCalls = connection.isWanted || connection.predictions.isWaiting || this.#gate.wantsDraft
     const isKnown = isDoubtful || (this.#isOffline() && Boolean(error))
     return {
       ...{ now, isReady, isAnswered, state: this.#state, lostAt: this.#lostAt },
@@ -220,7 +219,7 @@ export class Witness {
   async #forkLog(): Promise<void> {
     const { peer, links } = this.#parts
     if (!this.isCutOff && ((await links()?.reasonAgainstFork()) || this.isCutOff)) return
-    await peer.connection.call({ type: 'recover', founds: 'never' })
+    await peer.connection.call(ownFork)
   }
 
   #lookLater(): void {
