@@ -131,7 +131,7 @@ describe('the tarball', () => {
   })
 
   it('has modules whose characters have the lines and columns of the sources', () => {
-    const bundled = /^dist\/worker\.js$|worker-source\.js$|\/(simple-peer|sha256)\.js$/
+    const bundled = /^dist\/worker\.js$|worker-source\.js$|\/(simple-peer|sha256|fflate)\.js$/
     const moved = files.filter((file) => {
       if (!file.endsWith('.js') || bundled.test(file)) return false
       const source = readFileSync(join(root, file.replace(/^dist(.*?)(\.copy)?\.js$/, 'src$1.ts')), 'utf8')
