@@ -29,7 +29,7 @@ interface Read {
 
 /** The times are ms of monotonic time. */
 interface Start {
-  readonly since: number
+  since: number
   /** After a sleep the server's list is an old one: until the server answers again, or until this time. */
   trustedFrom: number
   answeredAt: number | null
@@ -159,7 +159,11 @@ export class Opening implements VisitStart {
       this.#answerFounders()
       return
     }
-    if (this.#lookedAt && elapsedAtMost(this.#lookedAt, connection.clock.now()) > sleptAfter) start.read.view = ''
+    if (this.#lookedAt && elapsedAtMost(this.#lookedAt, connection.clock.now()) > sleptAfter) {
+      start.read.view = ''
+      // Signaling gets its time again, or the page would pass for offline before its new socket is open.
+      start.since = this.#now
+    }
     this.#lookLater()
     const surroundings = this.#parts.surroundings()
     const facts = this.#factsOf(start, surroundings)

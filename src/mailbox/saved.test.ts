@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Waiting } from '../client/page/waiting/waiting.js'
+import { doublesOf } from '../testing/doubles.js'
 import { mailbox } from './index.js'
 import { planTrip, TestStorage } from './test-trip.js'
 
@@ -164,6 +165,23 @@ describe('[X7] a box that fails', () => {
       expect((await trip.done(seat)).value).toBe('ann')
     },
   )
+
+  it('a page that has fallen asleep during an offline start reads the box when it wakes', async () => {
+    const trip = await planTrip()
+    const { visit, open, network, done } = trip
+    const doubles = doublesOf(network)
+    await visit('ann', ({ set }) => set('city', 'Porto'))
+    network.goOffline('ann')
+    const ann = await open('ann')
+    const seat = ann.room.store.compareAndSet('seat', { revision: 0 }, 'ann')
+    await network.advance(1_000)
+    doubles.setAsleep('ann', true)
+    await visit('ben', (ben) => takeSeat(trip, ben, 'seat'))
+    await network.advance(60_000)
+    network.goOnline('ann')
+    doubles.setAsleep('ann', false)
+    expect(await done(seat)).toBe(false)
+  })
 
   it('an open page fills a box that was wiped', async () => {
     const storage = new TestStorage()
