@@ -1,4 +1,5 @@
 /** Builds the React starter, and runs `dropped.closed.ts` on it in a closed network namespace. */
+import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { runClosed, whyNoNamespace } from '../../scripts/namespace.js'
 import { ours, Project, plainEnvironment } from '../tools/project.js'
@@ -16,6 +17,7 @@ it('[X9] [X10] with dropped packets, people go on, offline work is kept, and a s
   exposeRoom(app)
   app.write('.env.production', 'VITE_SIGNALING=/signal')
   await app.run(ours('vite'), 'build')
-  const args = ['scripts/run.mjs', 'test/package/dropped.closed.ts', app.folder, app.own('comity')]
+  const comity = join(app.folder, 'node_modules/comity/dist/command/bin.js')
+  const args = ['scripts/run.mjs', 'test/package/dropped.closed.ts', app.folder, comity]
   expect(await runClosed(args, plainEnvironment(), signal)).toBe(0)
 })
