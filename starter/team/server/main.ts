@@ -32,11 +32,6 @@ if (isDevelopment) {
   // The name of each asset has a hash of its content.
   app.use('/assets', serveCompressed(`${pages}/assets`, { ...options, serveStatic: { immutable: true, maxAge: '1y' } }))
   app.use(serveCompressed(pages, options))
-  // As under `npm run dev`, a route such as /view opens the app. A script does not ask for HTML, and gets 404.
-  app.use(({ method, headers }, response, next) => {
-    if (method === 'GET' && headers.accept?.includes('text/html')) response.sendFile('index.html', { root: pages })
-    else next()
-  })
 }
 app.use(answerRefusal)
 http.listen(port, host, () => console.log(`Open ${origin}\nThe data is in ${dataFolder}`))

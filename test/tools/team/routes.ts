@@ -1,9 +1,7 @@
 /** The server of a team's app without a browser: its settings, and what each route does and refuses. */
-
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { type APIRequestContext, type APIResponse, request } from '@playwright/test'
-import { expectRoutes } from '../../routes.js'
 import { expect } from '../desk.js'
 import type { Office } from './office.js'
 import { password } from './people.js'
@@ -210,5 +208,4 @@ export async function checkSettings({ app, data, url, start, log }: Office): Pro
   for (const path of ['/', '/sw.js', '/assets/gone.js'])
     expect(String((await fetch(url + path)).headers.get('cache-control'))).not.toContain('immutable')
   expect(await response.text()).toBe(readFileSync(join(app, `dist/pages${script}`), 'utf8'))
-  await expectRoutes(url)
 }
