@@ -19,9 +19,9 @@ it('the set of 2027-01 stands for these options of join, and a given one wins', 
   expect(joining).toEqual(checkJoin('room', {}))
 })
 
-it.each(['2027-02', 'constructor', true, null])('refuses the date %s, and names the known one', (defaults) => {
+it.each(['2027-03', 'constructor', true, null])('refuses the date %s, and names the known ones', (defaults) => {
   expect(() => checkJoin('room', { defaults })).toThrow(
-    new TypeError(`options.defaults: expected '2027-01', got ${defaults}`),
+    new TypeError(`options.defaults: expected '2027-01' or '2027-02', got ${defaults}`),
   )
 })
 

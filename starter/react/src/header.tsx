@@ -12,7 +12,8 @@ export function Header({ status, children }: { status: string; children?: ReactN
     <header>
       <div className="title">
         <h1>Stand-up</h1>
-        <a href={new URL('#', location.href).href}>Your rooms</a>
+        {/* biome-ignore lint/a11y/useValidAnchor: the empty fragment is the address of the list */}
+        <a href="#">Your rooms</a>
       </div>
       <p id="status" role="status">
         {status}
