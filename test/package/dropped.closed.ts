@@ -92,7 +92,8 @@ async function workOffline(ann: Phone, ben: Phone): Promise<void> {
   const all = { seat: 'Ben', draft: 1, new: 1, list: 'ab', ben: 1 }
   await expect.poll(() => storeOf(ben)).toEqual(all)
   await expect(ann.page.getByText('Not sent yet')).toBeHidden()
-  await ann.page.getByRole('link', { name: 'Milk' }).click()
+  // A killed browser may have lost the room's latest title, which only its list shows.
+  await ann.page.getByRole('link').first().click()
   await ann.sees('Saved · 2 pages are here')
   await expect(ann.page.getByLabel('Note')).toHaveText('Milk')
   expect(await storeOf(ann)).toEqual(all)
