@@ -93,7 +93,7 @@ async function workOffline(ann: Phone, ben: Phone): Promise<void> {
   await expect.poll(() => storeOf(ben)).toEqual(all)
   await expect(ann.page.getByText('Not sent yet')).toBeHidden()
   // A killed browser may have lost the room's latest title, which only its list shows.
-  await ann.page.getByRole('link').first().click()
+  await ann.page.locator('h2 a').click()
   await ann.sees('Saved · 2 pages are here')
   await expect(ann.page.getByLabel('Note')).toHaveText('Milk')
   expect(await storeOf(ann)).toEqual(all)
