@@ -7,7 +7,7 @@ export const budgets = {
   firstLock: { 'among tabs': 204_163 + 1_024, 'with signaling': 227_781 + 1_024 },
   /** The worker's code that no lock waits for: the size in release 0.11.0 plus 3 KiB. */
   secondScript: 46_076 + 3_072,
-  /** All chunks of an app with a store, a secret, signaling and a mailbox: about 1.6 s on that line. */
+  /** What an app with a store, a secret, signaling and a mailbox downloads: about 1.6 s on that line. */
   storeApp: 312_000,
   /** What a guest with one observable downloads: the size in release 0.9.0 plus 5 KiB. */
   guest: 42_058,
