@@ -8,13 +8,14 @@ import { simplePeerInEsbuild } from './simple-peer-bundle.js'
 import { root } from './tree.js'
 import { workerSourceInEsbuild } from './worker-bundle.js'
 
-/** Gives pages the build in that folder for `src/index.ts` and `src/pairing/index.ts`. */
+/** Gives pages the build in that folder for `src/index.ts`, and for the entries `pairing` and `mailbox`. */
 function builtLibrary(dist: string): Plugin {
   return {
     name: 'built-library',
     setup({ onResolve }) {
       onResolve({ filter: /\/src\/index\.js$/ }, () => ({ path: join(dist, 'index.js') }))
       onResolve({ filter: /\/src\/pairing\/index\.js$/ }, () => ({ path: join(dist, 'pairing/index.js') }))
+      onResolve({ filter: /\/src\/mailbox\/index\.js$/ }, () => ({ path: join(dist, 'mailbox/index.js') }))
     },
   }
 }
