@@ -60,7 +60,7 @@ export class Box {
   /** The ids of the copies whose letters this release cannot read, and of the torn bases that this page has reported. */
   readonly #seen = { newer: new Set<string>(), torn: new Set<string>() }
   #listing = new Listing()
-  /** The ids that the next `put` removes, whatever it has. */
+  /** The ids that this page removes with its next `put`, regardless of the copy that it sends. */
   #litter: string[] = []
   #misses = 0
   /** The storage has refused the last `put` for the number of copies. */

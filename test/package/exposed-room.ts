@@ -4,7 +4,7 @@ import type { Project } from '../tools/project.js'
 export function exposeRoom(app: Pick<Project, 'read' | 'write'>, code = ''): void {
   app.write(
     'src/exposed.tsx',
-    `// @ts-nocheck
+    `// @ts-nocheck: the starter has no types for the globals that tests set.
     import { useRoom } from 'comity/react'
     import { useEffect } from 'react'
     export function Exposed() {

@@ -71,7 +71,7 @@ export class HistoryMerge {
    * not ahead: places at barriers then count as other commands do (N12).
    */
   readonly #aheadSince = new WeakMap<Stranger, number | null>()
-  /** The logs of closed tabs that have to end for this history, whatever they have agreed on (X7). */
+  /** X7: the logs of closed tabs that this history outranks. Such a log ends even if it has committed entries. */
   readonly #outranked = new WeakSet<Stranger>()
 
   constructor(context: HostContext, lineage: () => Lineage | null, actions: HistoryMergeActions) {
