@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import WebSocket from 'ws'
 import type { KeeperDirectory } from '../keeper/keep-directory.js'
+import { hideLogin } from '../signaling/client/urls.js'
 import { type Enter, type Freeing, parseServerMessage, signalingVersion } from '../signaling/protocol.js'
 
 /** How long a server has to answer, ms: a handshake and a round trip on a bad link. */
@@ -104,7 +105,8 @@ async function freeInTheEnd(
     } catch (error) {
       signal.throwIfAborted()
       const name = JSON.stringify(room.address)
-      if (tries === 0) log(`the deleted room ${name} keeps its name until ${url} answers: ${(error as Error).message}`)
+      if (tries === 0)
+        log(`the deleted room ${name} keeps its name until ${hideLogin(url)} answers: ${(error as Error).message}`)
       await sleep(askAgainAfter, null, { signal })
     }
   }

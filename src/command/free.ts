@@ -1,5 +1,6 @@
 /** The command `comity free`: lets a room be founded again whose keeper is gone. It prints one line for each server. */
 import process from 'node:process'
+import { hideLogin } from '../signaling/client/urls.js'
 import { type Freeing, roomLengthMax } from '../signaling/protocol.js'
 import { readAccess, tokenFlags } from './access.js'
 import { freeName } from './free-name.js'
@@ -46,11 +47,11 @@ export async function free(args: readonly string[]): Promise<void> {
   for (const url of urls) {
     const outcome = await freeName(url, { address, token }).catch((error: Error) => error)
     if (outcome === 'freed' || outcome === 'unknown') {
-      process.stdout.write(`${url} ${outcomes[outcome]}\n`)
+      process.stdout.write(`${hideLogin(url)} ${outcomes[outcome]}\n`)
       continue
     }
     const text = outcome instanceof Error ? `has not freed the name: ${outcome.message}` : outcomes[outcome]
-    process.stderr.write(`comity free: ${url} ${text}\n`)
+    process.stderr.write(`comity free: ${hideLogin(url)} ${text}\n`)
     process.exitCode = 1
   }
 }

@@ -1,5 +1,5 @@
 /** The address of a server with mailboxes. It may have a password or a key, which no error shows. */
-import { parseSignalingUrls } from '../signaling/client/urls.js'
+import { hideLogin, parseSignalingUrls } from '../signaling/client/urls.js'
 import { mailboxQuery } from '../signaling/mailbox-protocol.js'
 
 /** Where a request goes. */
@@ -20,7 +20,7 @@ export function isAddress(text: string): boolean {
 
 /** The text in quotes, without what may be a password or a query. */
 export function quoteAddress(text: string): string {
-  return JSON.stringify(text.replace(/^(\w+:\/\/)?.*@/s, '$1***@').replace(/[?#].*/s, ''))
+  return JSON.stringify(hideLogin(text).replace(/[?#].*/s, ''))
 }
 
 /** Throws TypeError for a bad URL, and for a path without a page. */

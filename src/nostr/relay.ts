@@ -1,6 +1,7 @@
 /** One topic at one Nostr relay (NIP-01): a socket that is dialed again after a failure, until it is closed or the relay is dropped. */
 import { backOffMs } from '../signaling/client/dial-times.js'
 import type { WebSocketLike } from '../signaling/client/platform.js'
+import { hideLogin } from '../signaling/client/urls.js'
 import { eventKind, type ReceivedEvent, readEvent } from './event.js'
 import { answerWithin, Outbox, type Publication } from './outbox.js'
 import { type Refusal, readRefusal } from './refusal.js'
@@ -82,7 +83,7 @@ export class Relay {
   get trouble(): string {
     const { url, refusal, wait } = this.standing
     const hasFailed = this.state === 'failed' && wait === 0
-    return `the Nostr relay ${url} ${hasFailed ? this.#failure : (refusal ?? 'has not answered')}`
+    return `the Nostr relay ${hideLogin(url)} ${hasFailed ? this.#failure : (refusal ?? 'has not answered')}`
   }
 
   /** The relay is usable. Until it is up, the event waits. */

@@ -1,4 +1,5 @@
 /** What one relay has refused. It holds for all rooms of a transport, and outlives their sockets. */
+import { hideLogin } from '../signaling/client/urls.js'
 import { RelayClock } from './clock.js'
 import type { Refusal } from './refusal.js'
 
@@ -61,6 +62,6 @@ export class Standing {
   tell({ text }: Refusal): void {
     if (this.wait === 0) this.refusal = text
     // Later, so that an app that throws or leaves the room interrupts no change of state.
-    queueMicrotask(() => this.#onRefusal(`the Nostr relay ${this.url} ${text}`))
+    queueMicrotask(() => this.#onRefusal(`the Nostr relay ${hideLogin(this.url)} ${text}`))
   }
 }

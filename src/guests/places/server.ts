@@ -1,5 +1,6 @@
 /** The guests' address at one signaling server. No page registers a room there, so released servers need no change. */
 import { Channel } from '../../signaling/client/channel.js'
+import { hideLogin } from '../../signaling/client/urls.js'
 import type { Crowd, Place, PlaceSettings, Route, Trouble } from './place.js'
 
 export interface ServerOptions {
@@ -54,7 +55,9 @@ export class ServerPlace implements Place {
 
   get trouble(): Trouble | null {
     const { up, stopped, url, lastFailure, lastRefusal, failures } = this.#channel
-    return up ? null : { message: `${url} ${lastFailure}`, refusal: stopped ? 'unauthorized' : lastRefusal, failures }
+    return up
+      ? null
+      : { message: `${hideLogin(url)} ${lastFailure}`, refusal: stopped ? 'unauthorized' : lastRefusal, failures }
   }
 
   get members(): readonly string[] {

@@ -133,6 +133,12 @@ describe('failures', () => {
     expect(failure.message).toContain(`${url} origin: the server lets in no pages of http://localhost:5173`)
   })
 
+  it('names a server without the password in its URL', async () => {
+    const { url } = await bench.server({ authorize: () => false })
+    const { failure } = await bench.client([url.replace('//', '//ann:hunter2@')], 'alice').take('failed')
+    expect(failure.message).toContain(url.replace('//', '//***@'))
+  })
+
   it('reports `room-auth` when refused, gives up, and rejects a registration', async () => {
     const server = await bench.server({ authorize: ({ token }) => token === 'good' })
     const alice = bench.client([server.url], 'alice', { token: async () => 'bad' })

@@ -11,6 +11,7 @@ import type { RelayListener } from './channel-relay.js'
 import { absentAfterMs } from './dial-times.js'
 import { decide, leading } from './majority.js'
 import { type ChannelPlatform, createPlatform } from './platform.js'
+import { hideLogin } from './urls.js'
 
 export type { SignalingPeer } from '../protocol.js'
 export type { RelayListener } from './channel-relay.js'
@@ -538,7 +539,7 @@ export class SignalingClient {
         reason: lastFailure,
         refusal: lastRefusal,
       }))
-    const got = servers.map(({ url, reason }) => `${url} ${reason}`).join('; ')
+    const got = servers.map(({ url, reason }) => `${hideLogin(url)} ${reason}`).join('; ')
     return { code, message: `${expected}, got: ${got}`, details: { servers } }
   }
 

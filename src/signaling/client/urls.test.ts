@@ -31,6 +31,13 @@ describe('parseSignalingUrls', () => {
     },
   )
 
+  it.each(['ftp://ann:hunter2@a.example', 'ann:hunter2@a.example', 'wss://ann:hunter2/@a.example'])(
+    'refuses %j without its password',
+    (url) => {
+      expect(() => parseSignalingUrls(url)).toThrow(/got "(\w+:\/\/)?\*\*\*@a.example"$/)
+    },
+  )
+
   it('refuses a value that is not a string, and too many URLs', () => {
     for (const input of [null, 5, {}, [5], [null]]) {
       expect(() => parseSignalingUrls(input as unknown as string)).toThrow(TypeError)
