@@ -4,6 +4,9 @@ import { join as joinPath } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import * as Y from 'yjs'
 import { peerOf } from '../client/entry-peer.js'
+import { KeeperDirectory } from '../keeper/keep-directory.js'
+import { defaultDocumentLimits } from '../keeper/keep-documents.js'
+import { KeptRoom } from '../keeper/keep-room.js'
 import { until } from '../keeper/test-serving.js'
 import { createNodeRooms } from '../node/rooms.js'
 import { replicate } from '../reducer/index.js'
@@ -76,6 +79,16 @@ async function afterTwoVisits() {
     return server
   }
 
+  /** As `comity keep` does, beside a server that has no keeper of its own. */
+  async function addOutsideKeeper(voters: 'all' | 'keepers') {
+    const limits = { ...defaultDocumentLimits, bytes: Number.POSITIVE_INFINITY }
+    const directory = await KeeperDirectory.open(joinPath(folder, 'kept'), { limits, log: () => {} })
+    const join = { signaling: [server.url] }
+    const room = new KeptRoom({ directory, voters, name: 'trip', join, log: () => {}, onStored: () => {} })
+    endings.push(() => room.close().then(() => directory.close()))
+    await room.start()
+  }
+
   const listed = async () => httpStorage({ url: server.url, address: 'trip' }).list((await keysOf('trip')).box)
   /** Resolves when the keeper has both documents, and the box has only these copies again. */
   const handedOver = (ids: string[]) =>
@@ -83,7 +96,7 @@ async function afterTwoVisits() {
 
   await (await work('ann')).room.leave()
   const ben = await work('ben')
-  return { listed, handedOver, ben, enter, addKeeper, expectAllKept }
+  return { listed, handedOver, ben, enter, addKeeper, addOutsideKeeper, expectAllKept }
 }
 
 it.each([
@@ -100,6 +113,22 @@ it.each([
   await kept()
   await handedOver(ids)
   expect(observeMailbox(room).current).toEqual({ state: 'unused' })
+  await room.leave()
+  await expectAllKept(4)
+})
+
+it.each([
+  ['a newcomer', 'cat', 'all'],
+  ['a stale browser', 'ann', 'keepers'],
+] as const)('[X12] a keeper in another process gets the whole box from %s', slow, async (_, name, voters) => {
+  const { listed, ben, enter, addOutsideKeeper, expectAllKept } = await afterTwoVisits()
+  await ben.room.leave()
+  const ids = await listed()
+  await addOutsideKeeper(voters)
+  const { room, ticket, kept } = await enter(name)
+  expect(await ticket()).toBe(3)
+  await kept()
+  await until(async () => expect(await listed()).toEqual(ids))
   await room.leave()
   await expectAllKept(4)
 })
