@@ -127,7 +127,10 @@ describe('[S12] a value counts for its own phase', () => {
           votes.push(vote(room, `${room.user} ${n}`, timed))
           await network.advance(500)
         }
-        return run(Promise.all(votes))
+        const results = await run(Promise.all(votes))
+        // A page that has not voted hears of the next phase a message later. An earlier vote would be for this phase.
+        await network.advance(500)
+        return results
       }
       return { network, run, round, ...more }
     }
@@ -163,7 +166,6 @@ describe('[S12] a value counts for its own phase', () => {
     it('refuses a vote that the others overtake, and waits for its player in the next round', async () => {
       const { network, run, round, ann, ben, cy, cutCy } = await table()
       await round(1, ann, ben)
-      await network.advance(500)
       cutCy()
       const late = vote(cy, 'cy 2', timed)
       await round(2, ann, ben)
