@@ -159,7 +159,10 @@ function skipContent(cursor: Cursor, kind: number, count: number): void {
 /** The UTF-16 code units of a text in UTF-8. */
 function unitsIn(text: Uint8Array): number {
   let units = 0
-  for (const byte of text) units += byte >= 0xf0 ? 2 : (byte & 0xc0) === 0x80 ? 0 : 1
+  for (let i = 0; i < text.length; i++) {
+    const byte = text[i] as number
+    units += byte >= 0xf0 ? 2 : (byte & 0xc0) === 0x80 ? 0 : 1
+  }
   return units
 }
 

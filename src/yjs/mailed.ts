@@ -1,9 +1,10 @@
 /** What `comity/mailbox` needs of a connected document. That entry loads no Yjs itself. */
-import { type Doc, encodeStateAsUpdate } from 'yjs'
+import { type Doc, encodeStateAsUpdate, type GC, type Item } from 'yjs'
 import { report } from '../client/observable.js'
 import type { MailedDocument } from '../client/page/mailbox.js'
 import { joinUpdates } from '../shared/join-updates.js'
 import { isSameBytes } from '../shared/same-bytes.js'
+import { kinds } from '../shared/yjs-update.js'
 import type { Connection } from './connection.js'
 import { contentOf, noUpdate } from './content.js'
 import { encodeStateVectorFromUpdate, yjs } from './packages.js'
@@ -14,8 +15,11 @@ export function mailedOf(name: string, doc: Doc, origin: unknown, connection: Co
     name,
     join: joinUpdates,
     keepsDeleted: !doc.gc,
-    // An `UndoManager` keeps deleted content in the document.
-    state: () => joinUpdates([], [encodeStateAsUpdate(doc)], !doc.gc).updates,
+    state() {
+      const state = [encodeStateAsUpdate(doc)]
+      // Dropping deleted content takes longer than the encoding.
+      return mayHaveDeleted(doc) ? joinUpdates([], state, !doc.gc).updates : state
+    },
     flush: async () => (await connection.flush()).pages,
     exceeds([known = noUpdate]) {
       try {
@@ -39,4 +43,11 @@ export function mailedOf(name: string, doc: Doc, origin: unknown, connection: Co
       return isSound
     },
   }
+}
+
+/** An `UndoManager` keeps deleted content in the document, and so may an update that waits for earlier ones. */
+function mayHaveDeleted({ store }: Doc): boolean {
+  const isKept = (struct: GC | Item): boolean =>
+    struct.deleted && 'content' in struct && struct.content.getRef() !== kinds.deleted
+  return Boolean(store.pendingStructs || store.pendingDs) || [...store.clients.values()].some((all) => all.some(isKept))
 }
