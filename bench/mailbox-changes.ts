@@ -37,7 +37,7 @@ export async function benchMailboxChanges(folder: string, cases: readonly CaseNa
       } catch (error) {
         problems.push(`${label}, ${way}: ${reasonOf(error)}`)
       } finally {
-        await box.network.close()
+        await box.close()
       }
     }
     return rows

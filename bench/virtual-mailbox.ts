@@ -47,6 +47,7 @@ export class VirtualMailbox {
   readonly #secret: string
   readonly #changes: boolean
   readonly #copies = new Map<string, Uint8Array>()
+  readonly #documents: Map<string, Doc>[] = []
   #traffic = noTraffic()
 
   private constructor(network: TestNetwork, clock: Clock, secret: string, changes: boolean) {
@@ -56,12 +57,18 @@ export class VirtualMailbox {
     this.#changes = changes
   }
 
-  /** `changes` is the option of `mailbox`. The caller closes `network`. */
+  /** `changes` is the option of `mailbox`. */
   static async open(changes: boolean): Promise<VirtualMailbox> {
     const network = createNetwork({ latency: 10 })
     // The lines need a clock that outlives the measured pages.
     const { clock } = peerOf(await network.page('server').join('clock')).connection
     return new VirtualMailbox(network, clock, await createSecret('work'), changes)
+  }
+
+  /** Also ends the documents, since the timer of their awareness would keep the process alive. */
+  async close(): Promise<void> {
+    await this.network.close()
+    for (const documents of this.#documents) for (const doc of documents.values()) doc.destroy()
   }
 
   /** Virtual ms. */
@@ -102,6 +109,7 @@ export class VirtualMailbox {
     const room = await this.done(page.join('work', options))
     await this.done(room.ready)
     const documents = new Map<string, Doc>()
+    this.#documents.push(documents)
     return Object.assign(tab, {
       room,
       document(title: string) {
