@@ -173,7 +173,7 @@ it('with a server, one line follows offline work and a waiting call, each time',
     await ann.set('milk', round)
     await shows('Saved on this device · You are offline')
     const lock = ann.room.locks.request('microphone', () => {})
-    await shows('Saved on this device · The microphone waits for a connection')
+    await shows('Saved on this device · The microphone needs a connection')
     network.goOnline('ann')
     page.setOnline(true)
     await done(lock)

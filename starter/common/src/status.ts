@@ -17,8 +17,8 @@ export function describeStatus(
   if (room.error) return describeError(room.error)
   const pages = room.members.current.filter(({ connected, keeper }) => connected && !keeper).length
   function cause(): string {
-    // A ready room has a reason only while a call waits for the server.
-    if (why && room.status === 'ready') return 'The microphone waits for a connection'
+    // A ready room has a reason only while it is cut off, after a call has had to wait.
+    if (why && room.status === 'ready') return 'The microphone needs a connection'
     if (!isOnline) return 'You are offline'
     if (error instanceof MailboxError && error.reason === 'unreachable') return 'The server does not answer'
     if (failure && room.status !== 'ready') return `Still looking for other pages. Last error: ${failure}`

@@ -44,7 +44,7 @@ function Microphone(): ReactNode {
       <h2>Microphone</h2>
       <div className={view?.isLive ? 'row' : 'row stale'}>
         <p id="microphone" role="status">
-          {view && describeMicrophone(room, view)}
+          {view ? describeMicrophone(room, view) : 'Not available yet'}
         </p>
         <button type="button" onClick={() => setWant(!want)}>
           {hold ? 'Done' : want ? 'Cancel' : 'Speak'}
