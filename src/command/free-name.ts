@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import WebSocket from 'ws'
 import type { KeeperDirectory } from '../keeper/keep-directory.js'
-import { hideLogin } from '../signaling/client/urls.js'
+import { hideLogin } from '../signaling/client/login.js'
 import { type Enter, type Freeing, parseServerMessage, signalingVersion } from '../signaling/protocol.js'
 
 /** How long a server has to answer, ms: a handshake and a round trip on a bad link. */

@@ -1,6 +1,6 @@
 /** The command `comity free`: lets a room be founded again whose keeper is gone. It prints one line for each server. */
 import process from 'node:process'
-import { hideLogin } from '../signaling/client/urls.js'
+import { hideLogin } from '../signaling/client/login.js'
 import { type Freeing, roomLengthMax } from '../signaling/protocol.js'
 import { readAccess, tokenFlags } from './access.js'
 import { freeName } from './free-name.js'

@@ -1,5 +1,6 @@
 /** The address of a server with mailboxes. It may have a password or a key, which no error shows. */
-import { hideLogin, parseSignalingUrls } from '../signaling/client/urls.js'
+import { hideLogin } from '../signaling/client/login.js'
+import { parseSignalingUrls } from '../signaling/client/urls.js'
 import { mailboxQuery } from '../signaling/mailbox-protocol.js'
 
 /** Where a request goes. */

@@ -1,7 +1,7 @@
 /** One topic at one Nostr relay (NIP-01): a socket that is dialed again after a failure, until it is closed or the relay is dropped. */
 import { backOffMs } from '../signaling/client/dial-times.js'
+import { hideLogin } from '../signaling/client/login.js'
 import type { WebSocketLike } from '../signaling/client/platform.js'
-import { hideLogin } from '../signaling/client/urls.js'
 import { eventKind, type ReceivedEvent, readEvent } from './event.js'
 import { answerWithin, Outbox, type Publication } from './outbox.js'
 import { type Refusal, readRefusal } from './refusal.js'

@@ -1,5 +1,5 @@
 /** What one relay has refused. It holds for all rooms of a transport, and outlives their sockets. */
-import { hideLogin } from '../signaling/client/urls.js'
+import { hideLogin } from '../signaling/client/login.js'
 import { RelayClock } from './clock.js'
 import type { Refusal } from './refusal.js'
 

@@ -1,6 +1,6 @@
 /** The guests' address at one signaling server. No page registers a room there, so released servers need no change. */
 import { Channel } from '../../signaling/client/channel.js'
-import { hideLogin } from '../../signaling/client/urls.js'
+import { hideLogin } from '../../signaling/client/login.js'
 import type { Crowd, Place, PlaceSettings, Route, Trouble } from './place.js'
 
 export interface ServerOptions {

@@ -9,9 +9,9 @@ import { dataBytesMax, type Ice, isSignalData, type SignalingPeer } from '../pro
 import { Channel, type ChannelListener, type ChannelSettings, type SignalingChannel } from './channel.js'
 import type { RelayListener } from './channel-relay.js'
 import { absentAfterMs } from './dial-times.js'
+import { hideLogin } from './login.js'
 import { decide, leading } from './majority.js'
 import { type ChannelPlatform, createPlatform } from './platform.js'
-import { hideLogin } from './urls.js'
 
 export type { SignalingPeer } from '../protocol.js'
 export type { RelayListener } from './channel-relay.js'

@@ -32,15 +32,11 @@ export function parseSignaling(input: unknown): { urls: string[]; transports: Si
   return { urls, transports: [...new Set(given.filter(isTransport))] }
 }
 
-/** A URL for an error or a log, with `***` in place of its user and password. */
-export function hideLogin(url: string): string {
-  return url.replace(/^(\w+:\/\/)?.*@/s, '$1***@')
-}
-
 function parseUrl(input: unknown): string {
   const url = parse(input)
   if (!url || !/^(ws|http)s?:$/.test(url.protocol)) {
-    const got = JSON.stringify(typeof input === 'string' || input instanceof URL ? hideLogin(`${input}`) : input)
+    // Not `hideLogin`: a module that the network's script shares with this one would be a further download.
+    const got = JSON.stringify(input)?.replace(/^("(\w+:\/\/)?).*@/, '$1***@')
     throw new TypeError(`signaling: expected a ws:, wss:, http: or https: URL, or a path, got ${got}`)
   }
   // WebSocket refuses a URL with a fragment, and a fragment is never sent.
