@@ -241,7 +241,7 @@ export const layers: readonly Layer[] = [
   {
     name: 'nostr',
     files: ['nostr/**'],
-    may: ['signaling/client/dial-times.ts'],
+    may: ['signaling/client/dial-times.ts', 'signaling/client/login.ts'],
     mayTypes: ['signaling/client/platform.ts', 'signaling/transport/transport.ts'],
     packages: ['@noble/curves', '@noble/hashes'],
   },

@@ -1,5 +1,4 @@
 /** The address of a server with mailboxes. It may have a password or a key, which no error shows. */
-import { hideLogin } from '../signaling/client/login.js'
 import { parseSignalingUrls } from '../signaling/client/urls.js'
 import { mailboxQuery } from '../signaling/mailbox-protocol.js'
 
@@ -21,7 +20,7 @@ export function isAddress(text: string): boolean {
 
 /** The text in quotes, without what may be a password or a query. */
 export function quoteAddress(text: string): string {
-  return JSON.stringify(hideLogin(text).replace(/[?#].*/s, ''))
+  return JSON.stringify(text.replace(/^(\w+:\/\/)?.*@/s, '$1***@').replace(/[?#].*/s, ''))
 }
 
 /** Throws TypeError for a bad URL, and for a path without a page. */
