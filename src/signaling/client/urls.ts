@@ -35,7 +35,7 @@ export function parseSignaling(input: unknown): { urls: string[]; transports: Si
 function parseUrl(input: unknown): string {
   const url = parse(input)
   if (!url || !/^(ws|http)s?:$/.test(url.protocol)) {
-    // Not `hideLogin`: a module that the network's script shares with this one would be a further download.
+    // `hideLogin` needs a valid URL. In any other text, a password may end at the last `@`.
     const got = JSON.stringify(input)?.replace(/^("(\w+:\/\/)?).*@/, '$1***@')
     throw new TypeError(`signaling: expected a ws:, wss:, http: or https: URL, or a path, got ${got}`)
   }
