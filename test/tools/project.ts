@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, extname, join } from 'node:path'
 import process from 'node:process'
 import { freePort } from '../../scripts/port.js'
-import { npmCommand } from '../../scripts/processes.js'
+import { killGroup, npmCommand } from '../../scripts/processes.js'
 import { root } from '../../scripts/tree.js'
 import { copyTree } from '../../src/command/trees.js'
 
@@ -107,6 +107,8 @@ export class Project {
       cwd: this.folder,
       env: plainEnvironment(),
       stdio: ['ignore', 'pipe', 'pipe'],
+      // A server's own children, such as the Vite of a starter's `dev.js`, would go on writing into the folder.
+      detached: true,
     })
     this.#stops.push(() => stopped(child))
     await answering(url, child)
@@ -186,10 +188,11 @@ async function answering(url: string, child: ChildProcess): Promise<void> {
 }
 
 async function stopped(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null) return
+  if (child.exitCode !== null) return killGroup(child)
   await new Promise<void>((resolve) => {
-    child.once('exit', () => resolve())
-    child.kill('SIGKILL')
+    // The children share its pipes, so those close after the last of them has ended.
+    child.once('close', () => resolve())
+    killGroup(child)
   })
 }
 
