@@ -87,6 +87,18 @@ describe('[X7] the judge', () => {
   })
 
   it.each([
+    [true, []],
+    [false, ['lost-local']],
+  ])('[X10] lets her later title stand for a local one, if a merge has listed that (%s)', (isListed, expected) => {
+    const { open, show, call, rules, ann } = court(true)
+    const his = call(open('Ben'), 'shared', 'title')
+    show(ann, 'local', storeOf(call(ann, 'shared', 'title')))
+    const later = call(ann, 'shared', 'title')
+    show(open('Ann'), 'saved', { ...storeOf(his), ...(isListed && listOf(later)) })
+    expect(rules()).toEqual(expected)
+  })
+
+  it.each([
     [true, ['lost-local', 'own-key-listed']],
     [false, []],
   ])('[X10] holds `local` and own keys against a browser only with drafts (%s)', (drafts, expected) => {

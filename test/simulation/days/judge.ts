@@ -171,7 +171,11 @@ export class Judge {
     if (work.savedAt !== undefined && page.seen.has(work)) return 'undone'
     if (saving === 'saved' && savedAt < page.dueFrom) return savedAt < page.openedAt ? 'missing' : 'stale'
     const isKept = this.#options.drafts && !isWin(work) && work.browser === page.browser && localAt < page.openedAt
-    const isUnlisted = !work.isListed && work.savedAt === undefined
+    // A merge lists only the last value that a browser has given a key.
+    const replaces = (one: Work): boolean =>
+      work.kind === 'shared' && one.kind === 'shared' && one.browser === work.browser && one.begunAt > work.begunAt
+    const isListed = work.isListed || this.works.some((one) => one.isListed && replaces(one))
+    const isUnlisted = !isListed && work.savedAt === undefined
     return isKept && isUnlisted && (saving === 'saved' || saving === 'local') ? 'lost-local' : null
   }
 
