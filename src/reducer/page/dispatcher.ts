@@ -16,7 +16,7 @@ export class Dispatcher<S, A> {
   readonly #player: Player<S, A>
   /** Settles when the last dispatch has. */
   #lastDispatch: Promise<void> = Promise.resolve()
-  /** The calls that wait for a deletion, or null without one. Each gets the error of that deletion, if it has failed. */
+  /** The calls that wait for a deletion or for the next view, or null. Each gets the error of a deletion that has failed. */
   #held: ((error: unknown) => void)[] | null = null
   /** How many of them are dispatches. */
   heldActions = 0
@@ -59,9 +59,7 @@ export class Dispatcher<S, A> {
       failure = error
       throw error
     } finally {
-      this.#held = null
-      for (const call of held) call(failure)
-      this.#player.show()
+      this.#release(held, failure)
     }
   }
 
@@ -95,6 +93,7 @@ export class Dispatcher<S, A> {
       }
       const before = outbox.predicted ?? predictor.basis
       const refusal = before && predictor.predict(before, one).refusal
+      if (refusal && kind === 'app' && follower.isBehind) return resolve(this.#dispatchLater(content.value as A))
       if (refusal && kind === 'app') this.#spendDice(refusal)
       if (refusal) throw refusal
       const last = new Promise<void>((resolve) => {
@@ -151,6 +150,20 @@ export class Dispatcher<S, A> {
       },
     }
     outbox.add(one)
+  }
+
+  /** A state that is about to be replaced gives no verdict. Later calls keep their order. */
+  #dispatchLater(value: A): Promise<void> {
+    const held: ((error: unknown) => void)[] = []
+    this.#held = held
+    void this.#player.follower.nextView().then(() => this.#release(held))
+    return this.dispatch(value)
+  }
+
+  #release(held: readonly ((error: unknown) => void)[], failure?: unknown): void {
+    this.#held = null
+    for (const call of held) call(failure)
+    this.#player.show()
   }
 
   #checkSpace(): void {

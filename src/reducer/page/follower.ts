@@ -50,6 +50,8 @@ export class Follower<S, A> {
   /** False before the first whole state, and after the end. */
   isLoaded = false
   #isEnded = false
+  /** How many changes the watch has given that `view` lacks. */
+  #unapplied = 0
   #review: Promise<unknown> = Promise.resolve()
   #nextReview: Promise<Game<S> | null> | null = null
   /** When the mirror last forgot its old points, ms of monotonic time. */
@@ -85,7 +87,7 @@ export class Follower<S, A> {
 
   /** Resolves when the handle's writes are given up, and rejects when `stop` aborts or the room fails. */
   async follow(): Promise<void> {
-    const { room, store, peer, stop, loading, statusChanged } = this.#port
+    const { room, peer, stop, loading, statusChanged } = this.#port
     statusListenersOf(room).add(statusChanged)
     const unfollow = peer.unmerged.follow((writes) => {
       if (this.copies.take(writes)) this.refresh()
@@ -95,9 +97,10 @@ export class Follower<S, A> {
     let changes: Change[] = []
     let isFirst = true
     try {
-      for await (const change of store.watch(this.#port.prefix, { from: 0, signal: stop.signal })) {
+      for await (const change of this.#watch()) {
         changes.push(change)
         if (!change.last) continue
+        const count = changes.length
         // The list has to be as new as the game that the mirror gets.
         if (isFirst || change.resync || changes.some((one) => this.#isOtherHead(one))) this.#readList()
         await this.#listRead
@@ -110,6 +113,7 @@ export class Follower<S, A> {
           await this.#listRead
         }
         this.isLoaded = !stop.signal.aborted
+        this.#unapplied -= count
         this.#update(latest, change.resync === true)
         if (isFirst && this.view.hasSpentCopy && room.status === 'ready') void this.review().then(release)
         else if (isFirst) release()
@@ -126,6 +130,38 @@ export class Follower<S, A> {
       this.mirror.forgetPoints()
       for (const look of this.#waiting) look(true)
     }
+  }
+
+  /** Takes one change ahead, so that `isBehind` also knows of one that arrives while `follow` waits for the worker. */
+  async *#watch(): AsyncGenerator<Change> {
+    const { store, prefix, stop } = this.#port
+    const watch = store.watch(prefix, { from: 0, signal: stop.signal })
+    const take = (): Promise<IteratorResult<Change>> => {
+      const next = watch.next()
+      // The loop below gets the error.
+      next.then(
+        () => this.#unapplied++,
+        () => {},
+      )
+      return next
+    }
+    for (let next = take(), one = await next; !one.done; one = await next) {
+      next = take()
+      yield one.value
+    }
+  }
+
+  /** True while the page has got changes that its game lacks, as for a moment after a fork or a merge. */
+  get isBehind(): boolean {
+    return this.isLoaded && this.#unapplied > 0
+  }
+
+  /** Resolves after the next change of `view`, or at the end. */
+  nextView(): Promise<void> {
+    return new Promise((resolve) => {
+      const look = (): void => resolve(void this.#waiting.delete(look))
+      this.#waiting.add(look)
+    })
   }
 
   /** The format in which this page writes has risen. */
