@@ -65,6 +65,6 @@ export interface MailAnswers {
   'mail.follow': boolean | null
   /** Null while a letter would not be whole. */
   'mail.mark': MailMark | null
-  /** Null while this peer has no room, or is between two histories. `behind`: its history has to end for the leading letter. */
+  /** Null while this peer has no room, or is between two histories. `behind`: it lacks the work of the leading letter. */
   'mail.write': WrittenLetter | 'behind' | null
 }

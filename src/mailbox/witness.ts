@@ -4,7 +4,7 @@
  */
 import type { MailboxParts } from '../client/page/mailbox.js'
 import type { VisitStart } from '../client/page/waiting/going-on.js'
-import { answerWithin, type WitnessFacts, witnessRules } from '../client/page/waiting/rules.js'
+import { answerWithin, failingFor, type WitnessFacts, witnessRules } from '../client/page/waiting/rules.js'
 import { knowsKeeper } from '../client/page/waiting/waiting.js'
 import type { MemberRecord } from '../contract/messages.js'
 import { elapsedAtMost, type Instant, type Timer } from '../shared/instant.js'
@@ -39,6 +39,8 @@ export class Witness {
   #retryAt = 0
   #pingAt = 0
   #wasReady = false
+  /** The room has been ready while signaling answered. */
+  #wasReadyOnline = false
   #wasOnline = false
   /** The host has yet to begin the visit after signaling's return. */
   #awaitsVisit = false
@@ -127,6 +129,10 @@ export class Witness {
     else if (this.#lostAt === never) this.#lostAt = this.#pingAt = now
     if (isReady) this.#triedSince = never
     this.#wasReady ||= isReady
+    const isFirstOnline = isReady && isAnswered && !this.#wasReadyOnline
+    this.#wasReadyOnline ||= isFirstOnline
+    const isUnseenTab = ({ peerId, link }: MemberRecord): boolean =>
+      link === 'broadcast' && !found.shown.includes(peerId)
     const hasCalls = connection.isWanted || connection.predictions.isWaiting || this.#gate.wantsDraft
     const isKnown = isDoubtful || (this.#isOffline() && Boolean(error))
     return {
@@ -140,6 +146,7 @@ export class Witness {
       hasRead: !this.#awaitsVisit && (visit.stage === 'applied' || Boolean(error)),
       hasCompany: company.length > 0,
       hasVoters: company.some(({ role }) => role === 'voter'),
+      followsUnseenTab: isFirstOnline && company.length === 0 && found.others.some(isUnseenTab),
       needsOthers: this.#abroad.some(({ role }) => role === 'voter'),
       group: this.#group?.state ?? null,
       hasForked: status?.history !== this.#history || now < this.#retryAt,
@@ -218,8 +225,19 @@ export class Witness {
   /** A draft sends no probes. A page that turns out to be cut off during its probes may need no draft. */
   async #forkLog(): Promise<void> {
     const { peer, links } = this.#parts
-    if (!this.isCutOff && ((await links()?.reasonAgainstFork()) || this.isCutOff)) return
+    if (!this.isCutOff && ((await links()?.reasonAgainstFork()) || (await this.#followsBox()) || this.isCutOff)) return
     await peer.connection.call(ownFork)
+  }
+
+  /** X7: the vanished majority may have saved what this peer's log lacks. Resolves with true if the page goes on from that copy. */
+  async #followsBox(): Promise<boolean | null> {
+    const { connection } = this.#parts.peer
+    await new Promise<void>((resolve) => {
+      const timer = connection.clock.after(failingFor, resolve)
+      void this.#reader.read().then(() => resolve(timer.cancel()))
+    })
+    await this.#reader.take()
+    return !this.isCutOff && connection.call({ type: 'mail.follow', consistency: 'local', mayFork: true })
   }
 
   #lookLater(): void {

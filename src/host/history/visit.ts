@@ -78,18 +78,22 @@ export class Visit extends Lookout {
   }
 
   holdsBack(from: PeerId, item: Item): boolean {
+    const { peers, raft, hasMailbox } = this.context
+    const isResident = peers.peer(from)?.resident
+    // The log of a closed tab has read no box, so a new peer that has had no look must not follow it yet (X7).
+    if (isResident && hasMailbox && raft.lastIndex === 0 && this.#awaitsMail === undefined) this.begin(true)
     const { look } = this
     if (!look) return false
     if (!look.stale.includes(from) || (item.type === 'pong' && item.time >= this.lookedAt)) look.met.add(from)
     if (item.type !== 'raft' && item.type !== 'recover') return false
     // A peer that leads or forks has looked already, unless it is the log of a closed tab.
     const leads = item.type === 'recover' || item.message.type === 'heartbeat' || item.message.type === 'append'
-    if (leads && look.met.has(from) && !this.context.peers.peer(from)?.resident) this.end()
+    if (leads && look.met.has(from) && !isResident) this.end()
     return this.isLooking
   }
 
-  override begin(): void {
-    if (this.context.raft.configuration.voters.length === 0) return
+  override begin(isDue = this.context.raft.configuration.voters.length > 0): void {
+    if (!isDue) return
     this.#shown = this.#answeredAt = this.#mergingUntil = null
     this.#awaitsMail = this.context.hasMailbox
     this.#stranded.clear()

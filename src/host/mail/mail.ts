@@ -151,6 +151,7 @@ export class Mail {
     const superior = this.#superior
     if (superior) this.#endFor(superior, lineage)
     if (superior || !page.isCurrent || page.isCarrying || lookout?.isLooking || lookout?.expectsMerge) return
+    if (this.#lags) return
     const [heads, letters] = [this.#heads.splice(0), this.#fresh.splice(0)]
     this.#logged = undefined
     if (!merges) return
@@ -203,6 +204,18 @@ export class Mail {
     const isRival = first && lineage && this.#placeOf(first) === 0 && !sameLineage(first.lineage, lineage)
     const ends = isRival && !this.#isKept && lacksWork(machine, first.machine) && !this.#fits(first, machine)
     return ends ? first : undefined
+  }
+
+  /** Whether this peer has yet to apply commands of a letter of its own history. The leader may vanish before it has. */
+  get #lags(): boolean {
+    const { machine, raft } = this.#parts.context
+    const { lineage } = this.#parts.histories.history
+    return this.#heads.some((one) => {
+      const { index } = one.machine.lastCommand
+      // Only a leader with a restored disk lacks them in its log, and it would wait for ever.
+      const mayCome = raft.role !== 'leader' || index <= raft.lastIndex
+      return lineage && sameLineage(one.lineage, lineage) && index > machine.appliedIndex && mayCome
+    })
   }
 
   /** Whether a keeper has the room. The box may then be months old, so no history ends for it (X12). */
@@ -339,7 +352,7 @@ export class Mail {
     if (call.type === 'mail.mark')
       return isWhole ? { history, index, tips: [...replica.tips], hasGames: games.length > 0 } : null
     // The copy's generation would put this history in the lead.
-    if (this.#superior) return 'behind'
+    if (this.#superior || this.#lags) return 'behind'
     const delta = deltaFor(replica, firstOutline(emptyReplica()))
     const letter: Letter = {
       lineage,

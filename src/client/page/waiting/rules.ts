@@ -155,6 +155,8 @@ export interface WitnessFacts {
   /** A member in another browser is connected, and one of those votes. */
   readonly hasCompany: boolean
   readonly hasVoters: boolean
+  /** The room has become ready through another tab that signaling does not show. That tab's history may be a draft. */
+  readonly followsUnseenTab: boolean
   /** A member in another browser votes, whether or not it is connected. */
   readonly needsOthers: boolean
   /** Since signaling is silent: whether a round trip to a majority is `asked` for, or has `answered`. */
@@ -180,6 +182,7 @@ export const witnessRules: readonly Rule<WitnessFacts, WitnessStep>[] = [
   { name: 'keeper', when: (f) => f.knowsKeeper, step: 'wait' },
   { name: 'may-have-slept', when: (f) => f.pausedFor > answerWithin, step: 'ask-host' },
   { name: 'server-is-back', when: (f) => f.state === 'cut-off' && f.isAnswered, step: 'visit' },
+  { name: 'tab-may-be-cut-off', when: (f) => f.state === 'sure' && f.followsUnseenTab, step: 'visit' },
   {
     name: 'group-is-back',
     when: (f) => f.state === 'cut-off' && f.isReady && f.hasCompany && !f.hasForked,
