@@ -50,10 +50,11 @@ function dropDocstrings(module: string, declarations: ReadonlySet<string>): void
   const code = readFileSync(module, 'utf8')
   // An app reaches the simulator only through `comity/testing`, whose declarations have its manual.
   const isInner = module.includes(join('dist', 'simulation'))
-  // The file's first comment stays, and so does one that a bundler reads.
-  const shorter = code.replace(/(?<=\n) *\/\*\*(?:(?!\*\/|[@#]__)[\s\S])*\*\/\n/g, (text, at: number) =>
-    isInner || code[at + text.length] === '\n' || declared.includes(flat(text)) ? text.replace(/./g, '') : text,
-  )
+  // A comment that a bundler reads stays, and outside the simulator so does the file's first one.
+  const shorter = code.replace(/^ *\/\*\*(?:(?!\*\/|[@#]__)[\s\S])*\*\/\n/gm, (text, at: number) => {
+    const isNeedless = at > 0 && (code[at + text.length] === '\n' || declared.includes(flat(text)))
+    return isInner || isNeedless ? text.replace(/./g, '') : text
+  })
   writeFileSync(module, shorter)
 }
 
