@@ -109,6 +109,24 @@ describe('[X7] saved work never loses to unsent work', () => {
     expect([view.current.last?.values?.get('ben'), await ann.store()]).toEqual(['ben', { note: 1 }])
   })
 
+  it.each(['alone', 'in a second tab'])('tokens stay above a saved one when she carries its copy %s', async (how) => {
+    const trip = await planTrip()
+    const { enter, visit, network, done } = trip
+    const write = ({ room }: Person) =>
+      done(room.locks.request('till', (lock) => room.store.set('till', 1, { fence: lock }).then(() => lock.token)))
+    await visit('ann', ({ set }) => set('city', 'Porto'))
+    network.goOffline('ann')
+    const first = await enter('ann')
+    const ann = how === 'alone' ? first : await enter('ann')
+    await ticket(trip, ann)
+    const his = await visit('ben', write)
+    network.goOnline('ann')
+    await network.advance(3_000)
+    await ann.saved()
+    expect(await write(ann)).toBeGreaterThan(his)
+    expect(await ticket(trip, ann)).toBe(2)
+  })
+
   it('one saved key is carried into the bookings of a group whose server was down', async () => {
     const storage = new TestStorage()
     const trip = await planTrip(storage)

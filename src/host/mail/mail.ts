@@ -33,11 +33,12 @@ import type { Stranger } from '../wire/peers.js'
 import { fitsInto } from './fit.js'
 import { Meeting } from './meeting.js'
 import { contains, covers, descends, isBehind, lacksVotes, lacksWork } from './order.js'
+import { tokenRaise } from './tokens.js'
 
 /** A peer without a log lets a linked peer fork first for this long, ms: that peer's look, and a slow disk. */
 const rivalWithin = 5_000
-/** The entry that ends this history is proposed again after this long, ms: as often as claims are repeated. */
-const yieldEvery = 1_000
+/** An entry that ends this history or raises its tokens is proposed again after this long, ms: as often as claims are repeated. */
+const proposeEvery = 1_000
 /** Pages with a witness may have gone on after a silence of this length, ms: three turns of an idle host. */
 const goneOnAfter = 3_000
 
@@ -106,8 +107,8 @@ export class Mail {
   #isOnline = false
   /** By id, the histories of the taken letters that are still in the box. */
   readonly #writers = new Map<string, Lineage>()
-  /** The earliest time of the next entry that ends this history, ms of the monotonic clock. */
-  #yieldAt = 0
+  /** The earliest time of the next entry that ends this history or raises its tokens, ms of the monotonic clock. */
+  #proposeAt = 0
   /** The last command as of the last letter with new work, and as of the last letter. */
   #worked: EntryId | undefined
   #written: EntryId | undefined
@@ -151,7 +152,7 @@ export class Mail {
     const superior = this.#superior
     if (superior) this.#endFor(superior, lineage)
     if (superior || !page.isCurrent || page.isCarrying || lookout?.isLooking || lookout?.expectsMerge) return
-    if (this.#lags) return
+    if (this.#lags || this.#raisesTokens(lineage)) return
     const [heads, letters] = [this.#heads.splice(0), this.#fresh.splice(0)]
     this.#logged = undefined
     if (!merges) return
@@ -248,15 +249,25 @@ export class Mail {
   #endFor(letter: Taken, lineage: Lineage): void {
     const { context, machine, histories, pageSide } = this.#parts
     const { raft, now, lookout } = context
-    if (!this.#isOnline || lookout?.isLooking || now.monotonic < this.#yieldAt) return
+    if (!this.#isOnline || lookout?.isLooking || now.monotonic < this.#proposeAt) return
     // Without a quorum, the start of a visit forks the letter itself.
     if (raft.hasQuorum ? !pageSide.page.isCurrent : !lookout?.hasBeenReady || lookout.expectsQuorum) return
     const at = this.#partsAt(machine, lineage, letter)
     const { roomId, epoch, forkId, foundation = null } = letter.lineage
     const to = { roomId, epoch, forkId, foundation, ...(machine.version >= 2 && { partsAt: at }) }
-    this.#yieldAt = now.monotonic + yieldEvery
+    this.#proposeAt = now.monotonic + proposeEvery
     if (raft.hasQuorum) context.submit([encodeInstruction({ type: 'yield', to, lastCommand: null })])
     else histories.history.leaveFor(letter.lineage, at)
+  }
+
+  /** Returns true until this history's tokens are above those of the letters that it is about to carry. */
+  #raisesTokens(lineage: Lineage): boolean {
+    const { context } = this.#parts
+    const others = this.#heads.flatMap((one) => (sameLineage(one.lineage, lineage) ? [] : one.machine))
+    const raise = tokenRaise(context, others)
+    if (raise && context.now.monotonic >= this.#proposeAt && context.submit([raise]))
+      this.#proposeAt = context.now.monotonic + proposeEvery
+    return raise !== null
   }
 
   #partsAt(own: MachineState, lineage: Lineage, letter: Taken): number {
