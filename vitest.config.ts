@@ -67,6 +67,8 @@ export default defineConfig({
   plugins: [comityWorkerSource(), simplePeerInVite],
   test: {
     maxWorkers: unitWorkers,
+    // The simulator makes many short-lived objects. With four times Node 20's young generation, fewer of them get copied.
+    execArgv: ['--max-semi-space-size=64'],
     sequence: { sequencer: TeamFirst },
     // A list, so that a project adds to it. A project's string would replace a string.
     setupFiles: ['test/seed.ts'],
