@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { isThorough } from '../../test/thorough.js'
 import { editKey } from '../client/store/edit.js'
 import { replicate } from '../reducer/index.js'
-import { planWitnessedTrip } from './test-trip.js'
+import { mailbox } from './index.js'
+import { planWitnessedTrip, TestStorage } from './test-trip.js'
 
 const names = ['ann', 'ben', 'cat', 'dan', 'eve']
 const rules = { initial: [] as string[], reduce: (moves: string[], move: string) => [...moves, move] }
@@ -52,6 +53,30 @@ describe('[X9] a page that reaches the server goes on', () => {
     for (const i of gone) doubles.setAsleep(names[i] as string, false)
     await until(() => people.every(({ room }) => room.members.current.length === count && room.status === 'ready'))
     for (const { room } of people) expect(await done(room.counter('n').get())).toBe(stayers.length)
+  })
+
+  it.each([
+    ['stays online', 'up', 16_000],
+    ['goes offline', 'offline', 1_000],
+  ] as const)('the box hangs at her read before the fork, and she %s', async (_, line, within) => {
+    const storage = new TestStorage()
+    const { enter, until, done, doubles, network } = await planWitnessedTrip()
+    const [, ann] = [
+      await enter('ben', { mailbox: mailbox(storage) }),
+      await enter('ann', { mailbox: mailbox(storage) }),
+    ]
+    await until(() => ann.room.members.current.every(({ role }) => role === 'voter'))
+    await ann.saved()
+    storage.before = () => new Promise(() => {})
+    doubles.setAsleep('ben', true)
+    const written = ann.room.store.set('day', 1)
+    await until(() => ann.room.status === 'no-quorum')
+    // The probes take 2 s.
+    await network.advance(2_500)
+    doubles.setLine('ann', line)
+    const from = doubles.world.now
+    await done(written)
+    expect(doubles.world.now - from).toBeLessThan(within)
   })
 
   it("a sleeper's lock is free after its lease, and not before", async () => {

@@ -46,6 +46,8 @@ export class Witness {
   #awaitsVisit = false
   /** The host has yet to say whether the page's last pause was a sleep. */
   #isWaking = false
+  /** Ends the wait for the read before a fork. A draft needs no box. */
+  #stopReading = ignore
   #lookedAt: Instant | undefined
   #timer: Timer | undefined
 
@@ -170,6 +172,7 @@ export class Witness {
   #enter(state: WitnessFacts['state']): void {
     const { connection } = this.#parts.peer
     if (state === 'cut-off' && this.#state === 'sure') this.#history = connection.status?.history
+    if (state === 'cut-off') this.#stopReading()
     this.#state = state
     this.#awaitsVisit = state === 'returning'
     const begun = (isLooking: boolean): void => {
@@ -232,9 +235,11 @@ export class Witness {
   /** X7: the vanished majority may have saved what this peer's log lacks. Resolves with true if the page goes on from that copy. */
   async #followsBox(): Promise<boolean | null> {
     const { connection } = this.#parts.peer
+    if (this.isCutOff) return false
     await new Promise<void>((resolve) => {
       const timer = connection.clock.after(failingFor, resolve)
-      void this.#reader.read().then(() => resolve(timer.cancel()))
+      this.#stopReading = () => resolve(timer.cancel())
+      void this.#reader.read().then(this.#stopReading)
     })
     await this.#reader.take()
     return !this.isCutOff && connection.call({ type: 'mail.follow', consistency: 'local', mayFork: true })
