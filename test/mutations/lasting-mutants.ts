@@ -235,8 +235,8 @@ const data: readonly RoomMutant[] = [
   {
     name: 'the last leaver does not look for the others',
     file: 'host/history/visit.ts',
-    find: 'voters.length === 0',
-    replace: 'voters.length <= 1',
+    find: 'voters.length > 0',
+    replace: 'voters.length > 1',
     cites: ['N12'],
     tests: { files: ['test/scenario/reopen.test.ts'], title: 'while the other holds' },
   },
