@@ -42,7 +42,7 @@ export async function slim(dist: string): Promise<void> {
   }
 }
 
-/** Empties the lines of each docstring that the module's declaration has too, whose type was blanked, or of the simulator. */
+/** Empties the lines of each docstring that the module's declaration has too or whose type was blanked, and of the simulator's comments. */
 function dropDocstrings(module: string, declarations: ReadonlySet<string>): void {
   const flat = (text: string): string => text.trim().replace(/\s+/g, ' ')
   const declaration = module.replace(/js$/, 'd.ts')
@@ -55,7 +55,7 @@ function dropDocstrings(module: string, declarations: ReadonlySet<string>): void
     const isNeedless = at > 0 && (code[at + text.length] === '\n' || declared.includes(flat(text)))
     return isInner || isNeedless ? text.replace(/./g, '') : text
   })
-  writeFileSync(module, shorter)
+  writeFileSync(module, isInner ? shorter.replace(/^ *\/\/ .*$/gm, '') : shorter)
 }
 
 /**
