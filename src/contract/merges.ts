@@ -118,6 +118,8 @@ export interface Merges {
 /** The browser's merges, as a host uses them. */
 export interface MergeRecords {
   readonly current: Merges
+  /** How many ended stores this worker is writing, which `current` still lacks. */
+  readonly saving?: number
   dismiss(ids: readonly string[]): Promise<void>
   /** Stops the host, because the disk has failed in work for which no caller waits. */
   failed(error: unknown): void

@@ -1,10 +1,11 @@
 /** A page returns, and a fault or a call comes at each instant of its return. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { everyNth } from '../../test/thorough.js'
 import { peerOf } from '../client/entry-peer.js'
 import { OutcomeUnknownError } from '../client/errors.js'
 import type { PagePeer } from '../client/page/peer.js'
 import { replicate } from '../reducer/index.js'
+import { BrowserMerges } from '../tabs/merges.js'
 import { doublesOf } from '../testing/doubles.js'
 import { planTrip, planWitnessedTrip } from './test-trip.js'
 
@@ -108,4 +109,35 @@ describe('[X7] a saved ticket is not given out again', () => {
       expect(await done(take().catch(again))).toBe(2)
     },
   )
+})
+
+describe('[X10] a key that only she writes is not listed', () => {
+  it('she sets it in a new tab, while a slow disk stores the value of a tab that has just ended', async () => {
+    const { visit, enter, open, done, network, doubles } = await planWitnessedTrip()
+    await visit('ann', ({ set }) => set('city', 'Porto'))
+    doubles.setLine('ann', 'offline')
+    const stale = await enter('ann')
+    await stale.set('note', 1)
+    const ben = await enter('ben')
+    await done(ben.room.counter('tickets').add(1))
+    await ben.saved()
+    // The server still shows him, so her tab has long been linked to the old log when it forks the copy.
+    ben.page.freeze(60_000)
+    const { update } = BrowserMerges.prototype
+    const slow = vi.spyOn(BrowserMerges.prototype, 'update').mockImplementation(async function (
+      this: BrowserMerges,
+      change,
+    ) {
+      await new Promise<void>((resolve) => doubles.world.after(200, 'the disk writes', resolve))
+      return update.call(this, change)
+    })
+    onTestFinished(() => slow.mockRestore())
+    stale.page.freeze(60_000)
+    doubles.setLine('ann', 'up')
+    doubles.world.after(20, 'her tab ends', () => stale.page.crash())
+    const ann = await open('ann')
+    await ann.set('note', 2)
+    await network.advance(5_000)
+    expect([await ann.store(), ann.room.unmerged.current]).toEqual([{ city: 'Porto', note: 2 }, []])
+  })
 })

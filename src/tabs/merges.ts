@@ -24,6 +24,7 @@ export interface MergeListener {
 
 export class BrowserMerges implements MergeRecords {
   current: Merges = none
+  saving = 0
   readonly #record: SharedRecord<Merges>
   readonly #listener: MergeListener
 
@@ -41,6 +42,7 @@ export class BrowserMerges implements MergeRecords {
 
   /** Saves what that identity leaves behind. Resolves when it is durable. Only then may the log be archived. */
   save(store: EndedStore | null | undefined, peerId: string): Promise<void> {
+    this.saving++
     return this.update((merges) => ({
       ...joined(merges, {
         ended: store ? [{ ...store, ties: [...(merges.ties ?? []), ...(store.ties ?? [])] }] : [],
@@ -48,7 +50,7 @@ export class BrowserMerges implements MergeRecords {
       }),
       // N10: the original of a copy may still vote.
       ...(!this.isCopy(peerId) && { archived: [...(merges.archived ?? []), peerId].slice(-archivedMax) }),
-    }))
+    })).finally(() => this.saving--)
   }
 
   isCopy(peerId: string): boolean {

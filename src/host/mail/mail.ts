@@ -121,10 +121,12 @@ export class Mail {
   /** True until the room has all taken letters, and its fork. The page does not become ready meanwhile. */
   get isBusy(): boolean {
     const hasLetters = this.#fresh.length > 0 && (this.#isOnline || !this.#superior)
-    const { histories, context } = this.#parts
+    const { histories, context, options } = this.#parts
     // X9: a fork that this peer has joined may have ended its session, and a write in that one would have no outcome.
     const lacksFork = this.witness && context.machine.appliedIndex < (histories.history.lineage?.foundation?.index ?? 0)
-    return hasLetters || lacksFork || this.#saving > 0 || this.#parts.pageSide.page.isCarrying
+    // The log of a closed tab closes its link before its store is on the disk.
+    const isSaving = this.#saving > 0 || Boolean(options.merges?.saving)
+    return hasLetters || lacksFork || isSaving || this.#parts.pageSide.page.isCarrying
   }
 
   /** A history invites no other until the box has shown that it lacks no saved work. */
