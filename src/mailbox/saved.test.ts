@@ -109,6 +109,25 @@ describe('[X7] saved work never loses to unsent work', () => {
     expect([view.current.last?.values?.get('ben'), await ann.store()]).toEqual(['ben', { note: 1 }])
   })
 
+  it('a saved phase stays after she has passed more offline, hours later and so under higher tokens', async () => {
+    const trip = await planTrip()
+    const { enter, visit, network, done } = trip
+    const barrierOf = ({ room }: Person) => room.barrier('vote', { parties: 1, count: 'users' })
+    const vote = (person: Person) => done(barrierOf(person).wait({ value: person.room.user }))
+    await visit('ann', vote)
+    await visit('ben', vote)
+    await network.advance(3 * 3_600_000)
+    network.goOffline('ann')
+    const ann = await enter('ann')
+    for (let i = 0; i < 2; i++) await vote(ann)
+    network.goOnline('ann')
+    await network.advance(3_000)
+    await ann.saved()
+    const view = barrierOf(ann).observe()
+    await done(view.loaded)
+    expect([...(view.current.last?.values?.keys() ?? [])]).toEqual(['ben'])
+  })
+
   it.each(['alone', 'in a second tab'])('tokens stay above a saved one when she carries its copy %s', async (how) => {
     const trip = await planTrip()
     const { enter, visit, network, done } = trip

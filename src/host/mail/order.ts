@@ -3,6 +3,7 @@ import { barrier } from '../../machine/barrier/barrier.js'
 import { isRemembered } from '../../machine/barrier/values.js'
 import type { MachineState } from '../../machine/machine.js'
 import { lastChange, originsSince } from '../../machine/store/origins.js'
+import { tokensMargin } from '../../machine/token-base.js'
 import { clockCovers } from '../../shared/dots.js'
 import { forgottenOf, receiptOf } from '../carry/marks.js'
 import type { HistoryClaim } from '../history/compare.js'
@@ -56,11 +57,14 @@ function leadOf(one: MachineState, other: MachineState): number {
 
 /** Whether a barrier of `one` has passed a phase or has an arrival that `other` never had. A mere place is no vote. */
 export function hasVoted(one: MachineState, other: MachineState): boolean {
+  const fork = one.branches.at(-1)
+  const lacksFork = fork && !other.branches.some(({ forkId }) => forkId === fork.forkId)
+  // A token above all of the other state's is from after the parting. So is one from after a fork, which adds the margin.
+  const shared = Math.min(other.tokenBase + other.appliedIndex, lacksFork ? one.tokenBase - tokensMargin : Infinity)
   return [...barrier.in(one).values()].some((own) => {
     const its = barrier.in(other).get(own.name)
     const ahead = own.phase - (its?.phase ?? 1)
-    // A token above all of the other state's comes from a fork that the other state lacks.
-    const isLater = own.last !== null && own.token > other.tokenBase + other.appliedIndex
+    const isLater = own.last !== null && own.token > shared
     const isApart = ahead < 0 ? isLater : own.last?.seed !== its?.last?.seed
     if (isRemembered(own) && (ahead > 0 || isApart)) return true
     if (ahead !== 0) return false
