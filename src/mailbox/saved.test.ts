@@ -128,6 +128,23 @@ describe('[X7] saved work never loses to unsent work', () => {
     expect([...(view.current.last?.values?.keys() ?? [])]).toEqual(['ben'])
   })
 
+  it('a call that she makes as she wakes does not overtake the carry of a saved seat', async () => {
+    const trip = await planTrip()
+    const { visit, network, done } = trip
+    const doubles = doublesOf(network)
+    const take = ({ room }: Person) => done(room.store.compareAndSet('seat', { revision: 0 }, room.user))
+    const ann = await annWritesOffline(trip, 1)
+    await ticket(trip, ann)
+    doubles.setAsleep('ann', true)
+    await visit('ben', take)
+    await network.advance(60_000)
+    network.goOnline('ann')
+    doubles.setAsleep('ann', false)
+    expect([false, 'outcome-unknown']).toContain(await take(ann).catch(({ code }) => code))
+    await ann.saved()
+    expect(await ann.store()).toEqual({ city: 'Porto', note: 1, seat: 'ben' })
+  })
+
   it.each(['alone', 'in a second tab'])('tokens stay above a saved one when she carries its copy %s', async (how) => {
     const trip = await planTrip()
     const { enter, visit, network, done } = trip

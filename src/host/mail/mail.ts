@@ -329,7 +329,9 @@ export class Mail {
     const isEmpty = raft.lastIndex === 0
     const saved = isEmpty && options.merges && savedStateOf(options.merges.current)?.state
     if (!isBehind(saved ? decodeMachine(saved.data) : own, best.machine)) return false
-    if (!isEmpty && (this.#placeOf(best) > 0 || this.#fits(best, own))) return false
+    // A call from the moment of waking would be decided before the carry.
+    const mayCarry = !(lookout?.isLooking && pageSide.page.hasSession && pageSide.page.isWaiting)
+    if (!isEmpty && (this.#placeOf(best) > 0 || (mayCarry && this.#fits(best, own)))) return false
     if (!mayFork) return true
     // Two peers with logs become strangers by a fork, and wait for their merge. Two without one would both be ready.
     if (isEmpty && pages.some(({ peerId, founded }) => founded || peerId < self.peerId)) {
