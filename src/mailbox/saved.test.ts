@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Waiting } from '../client/page/waiting/waiting.js'
 import { doublesOf } from '../testing/doubles.js'
+import type { MemoryPage } from '../testing/page.js'
 import { mailbox } from './index.js'
 import { planTrip, TestStorage } from './test-trip.js'
 
@@ -128,22 +129,29 @@ describe('[X7] saved work never loses to unsent work', () => {
     expect([...(view.current.last?.values?.keys() ?? [])]).toEqual(['ben'])
   })
 
-  it('a call that she makes as she wakes does not overtake the carry of a saved seat', async () => {
-    const trip = await planTrip()
-    const { visit, network, done } = trip
-    const doubles = doublesOf(network)
-    const take = ({ room }: Person) => done(room.store.compareAndSet('seat', { revision: 0 }, room.user))
-    const ann = await annWritesOffline(trip, 1)
-    await ticket(trip, ann)
-    doubles.setAsleep('ann', true)
-    await visit('ben', take)
-    await network.advance(60_000)
-    network.goOnline('ann')
-    doubles.setAsleep('ann', false)
-    expect([false, 'outcome-unknown']).toContain(await take(ann).catch(({ code }) => code))
-    await ann.saved()
-    expect(await ann.store()).toEqual({ city: 'Porto', note: 1, seat: 'ben' })
-  })
+  it.each([false, true])(
+    'a call that she makes as she wakes does not overtake the carry of a saved seat, frozen: %s',
+    async (frozen) => {
+      const trip = await planTrip()
+      const { visit, network, done } = trip
+      const doubles = doublesOf(network)
+      const take = ({ room }: Person) => done(room.store.compareAndSet('seat', { revision: 0 }, room.user))
+      const ann = await annWritesOffline(trip, 1)
+      await ticket(trip, ann)
+      const page = ann.page as MemoryPage
+      page.setCondition({ visible: false, phone: true, frozen })
+      await network.advance(1_000)
+      doubles.setAsleep('ann', true)
+      await visit('ben', take)
+      await network.advance(7_200_000)
+      network.goOnline('ann')
+      doubles.setAsleep('ann', false)
+      page.setCondition({ visible: true, phone: true, frozen: false })
+      expect([false, 'outcome-unknown']).toContain(await take(ann).catch(({ code }) => code))
+      await ann.saved()
+      expect(await ann.store()).toEqual({ city: 'Porto', note: 1, seat: 'ben' })
+    },
+  )
 
   it.each(['alone', 'in a second tab'])('tokens stay above a saved one when she carries its copy %s', async (how) => {
     const trip = await planTrip()

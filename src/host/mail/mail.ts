@@ -330,7 +330,7 @@ export class Mail {
     const saved = isEmpty && options.merges && savedStateOf(options.merges.current)?.state
     if (!isBehind(saved ? decodeMachine(saved.data) : own, best.machine)) return false
     // A call from the moment of waking would be decided before the carry.
-    const mayCarry = !(lookout?.isLooking && pageSide.page.hasSession && pageSide.page.isWaiting)
+    const mayCarry = !(lookout?.isLooking && pageSide.page.pending > 0)
     if (!isEmpty && (this.#placeOf(best) > 0 || (mayCarry && this.#fits(best, own)))) return false
     if (!mayFork) return true
     // Two peers with logs become strangers by a fork, and wait for their merge. Two without one would both be ready.

@@ -173,6 +173,11 @@ export class PageSide {
     return wasOpenedPromptly && membersOf(this.#context.raft.configuration).includes(this.#context.self.peerId)
   }
 
+  /** How many commands of the page have no answer yet. */
+  get pending(): number {
+    return this.#session.pending
+  }
+
   get hasSession(): boolean {
     return this.#session.id !== null
   }
