@@ -56,7 +56,8 @@ export interface Replicated<S, A> extends Loadable<S>, Disposable {
    * It is bound to its object, so it can be passed on.
    *
    * Rejects with `ActionRefusedError` if `reduce` throws: at once for `current`, or later for the
-   * state that the action meets in the room. Rejects with `ReducerError` for faulty rules, with `GameError` on an
+   * state that the action meets in the room. A page that is just loading a newer state judges by that one, and later
+   * actions wait for it. Rejects with `ReducerError` for faulty rules, with `GameError` on an
    * `outdated` page, with `TypeError` for an action that cannot be stored, and with `LimitExceededError` for an action of
    * more than 56 KiB, a state of more than 200 KiB, more than 10,000 pending actions, or a full store.
    * None of these changes the state. Rejects with `RoomLeftError` after `close()` or `leave()`, or
