@@ -13,6 +13,10 @@ export interface MailboxRequest {
 
 /** A page gives a request up after this long without a byte, ms. */
 const stalledAfter = 15_000
+/** A slow upload looks at its line this often, ms. That is finer than the shortest gap that a test makes. */
+const uploadStep = 100
+/** A browser finishes an upload of up to so many bytes after its page has ended, as in `mailbox/http-post.ts`. */
+const keepaliveQuota = 65_536
 
 export class SimMailbox {
   /** By the name of a box, its copies by their ids. */
@@ -23,6 +27,11 @@ export class SimMailbox {
   onput: ((id: string, bytes: Uint8Array, removed: readonly string[]) => void) | undefined
   /** The time from a page to the server, ms. */
   delay: () => number
+  /**
+   * The speed of a `put`, bytes per ms. It is read when the upload begins. An upload stands still while its line is
+   * silent or its device sleeps, and fails when the browser goes offline. A large one ends with its page.
+   */
+  uploadRate: number | ((request: MailboxRequest, bytes: number) => number) = Number.POSITIVE_INFINITY
   readonly #world: World
   readonly #internet: SimInternet | undefined
 
@@ -34,12 +43,13 @@ export class SimMailbox {
   }
 
   groundOf(browser: SimBrowser, thread: Thread): MailboxGround {
-    const ask = <T>(call: MailboxRequest['call'], run: () => T): Promise<T> => this.#ask({ call, browser, thread }, run)
+    const ask = <T>(call: MailboxRequest['call'], run: () => T, bytes = 0): Promise<T> =>
+      this.#ask({ call, browser, thread }, run, bytes)
     return {
       storage: {
         list: (box) => ask('list', () => [...(this.boxes.get(box)?.keys() ?? [])]),
         get: (box, id) => ask('get', () => this.boxes.get(box)?.get(id)),
-        put: (box, id, bytes, replaces) => ask('put', () => this.#put(box, id, bytes, replaces)),
+        put: (box, id, bytes, replaces) => ask('put', () => this.#put(box, id, bytes, replaces), bytes.length),
       },
       cache: {
         read: async () => browser.mailboxCopy ?? [],
@@ -65,7 +75,7 @@ export class SimMailbox {
     return [...box.keys()]
   }
 
-  #ask<T>(request: MailboxRequest, run: () => T): Promise<T> {
+  #ask<T>(request: MailboxRequest, run: () => T, bytes: number): Promise<T> {
     const { thread, call, browser } = request
     return new Promise((resolve, reject) => {
       const fail = (): void => reject(new Error('the mailbox is cut off'))
@@ -79,10 +89,25 @@ export class SimMailbox {
           ),
         )
       }
-      this.#overLine(browser, (passes) =>
+      this.#upload(request, bytes, (passes) =>
         this.#world.after(this.delay(), `${thread.name} asks mailbox: ${call}`, () => arrive(passes)),
       )
     })
+  }
+
+  /** Calls `then` when the last byte has left the browser, or the upload has failed. */
+  #upload(request: MailboxRequest, bytes: number, then: (passes: boolean) => void): void {
+    const { browser, thread } = request
+    const { uploadRate } = this
+    const send = (msLeft: number): void => {
+      const step = (passes: boolean): void => {
+        if (!passes || msLeft <= 0) then(passes)
+        else if (thread.isDead && bytes > keepaliveQuota) then(false)
+        else this.#world.after(Math.min(msLeft, uploadStep), `${thread.name} uploads`, () => send(msLeft - uploadStep))
+      }
+      this.#overLine(browser, step, msLeft > 0)
+    }
+    send(bytes > 0 ? bytes / (typeof uploadRate === 'number' ? uploadRate : uploadRate(request, bytes)) : 0)
   }
 
   #onPage(thread: Thread, run: () => void): void {
@@ -90,13 +115,16 @@ export class SimMailbox {
     else thread.post(0, 'late answer of the mailbox', run)
   }
 
-  /** Calls `then` at once, or when a silent line has changed. TCP repeats a segment meanwhile, until the page gives up. */
-  #overLine(browser: SimBrowser, then: (passes: boolean) => void): void {
+  /**
+   * Calls `then` at once, or when a silent line has changed. TCP repeats a segment meanwhile, until the page gives up.
+   * With `awaitsWaking` it also waits while the device sleeps.
+   */
+  #overLine(browser: SimBrowser, then: (passes: boolean) => void, awaitsWaking = false): void {
     const internet = this.#internet
     const since = this.#world.now
     const look = (): void => {
-      const line = internet?.device(browser.id).line ?? 'up'
-      if (line === 'silent') return
+      const { line = 'up', isAsleep = false } = internet?.device(browser.id) ?? {}
+      if (line === 'silent' || (isAsleep && awaitsWaking)) return
       internet?.watchers.delete(look)
       then(line === 'up' && this.#world.now - since < stalledAfter)
     }
