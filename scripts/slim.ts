@@ -42,20 +42,17 @@ export async function slim(dist: string): Promise<void> {
   }
 }
 
-/** Empties the lines of each docstring that the module's declaration has too or whose type was blanked, and of the simulator's comments. */
+/** Empties the lines of each docstring that the module's declaration has too, or whose type was blanked. */
 function dropDocstrings(module: string, declarations: ReadonlySet<string>): void {
   const flat = (text: string): string => text.trim().replace(/\s+/g, ' ')
   const declaration = module.replace(/js$/, 'd.ts')
   const declared = declarations.has(declaration) ? flat(readFileSync(declaration, 'utf8')) : ''
   const code = readFileSync(module, 'utf8')
-  // An app reaches the simulator only through `comity/testing`, whose declarations have its manual.
-  const isInner = module.includes(join('dist', 'simulation'))
-  // A comment that a bundler reads stays, and outside the simulator so does the file's first one.
-  const shorter = code.replace(/^ *\/\*\*(?:(?!\*\/|[@#]__)[\s\S])*\*\/\n/gm, (text, at: number) => {
-    const isNeedless = at > 0 && (code[at + text.length] === '\n' || declared.includes(flat(text)))
-    return isInner || isNeedless ? text.replace(/./g, '') : text
-  })
-  writeFileSync(module, isInner ? shorter.replace(/^ *\/\/ .*$/gm, '') : shorter)
+  // The file's first comment stays, and so does one that a bundler reads.
+  const shorter = code.replace(/(?<=\n) *\/\*\*(?:(?!\*\/|[@#]__)[\s\S])*\*\/\n/g, (text, at: number) =>
+    code[at + text.length] === '\n' || declared.includes(flat(text)) ? text.replace(/./g, '') : text,
+  )
+  writeFileSync(module, shorter)
 }
 
 /**

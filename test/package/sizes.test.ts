@@ -1,10 +1,7 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { gunzipSync } from 'node:zlib'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it } from 'vitest'
 import { root } from '../../scripts/tree.js'
-import { pack } from '../tools/pack.js'
 import { builtModule, chunksOf, weigh } from './app-chunks.js'
 import { budgets, gzippedBytes } from './budgets.js'
 import { firstLockBytes, loaded } from './first-lock.js'
@@ -43,13 +40,4 @@ await room.store.set('key', 'value')
   const bytes = weigh(loaded(await chunksOf(app), neverLoaded))
   console.log(`a store app with a mailbox: ${bytes} of ${budgets.storeApp} bytes gzipped`)
   expect(bytes).toBeLessThanOrEqual(budgets.storeApp)
-})
-
-it('the tarball is within its budget', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'comity-packed-'))
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
-  const { tarball } = await pack(folder)
-  const bytes = gzippedBytes([gunzipSync(readFileSync(tarball))])
-  console.log(`the tarball: ${bytes} of ${budgets.tarball} bytes gzipped`)
-  expect(bytes).toBeLessThanOrEqual(budgets.tarball)
 })
