@@ -17,7 +17,10 @@ export interface NetworkOptions {
   latency?: number
 }
 
-/** Browsers, their disks and their links, in memory. Its virtual time follows real time. */
+/**
+ * Browsers, their disks and their links, in memory. Its virtual time follows real time. A room whose mailbox has a
+ * witness notices faults as late as real browsers do. Other rooms notice them within 100 virtual ms.
+ */
 export interface TestNetwork extends AsyncDisposable {
   /** Opens a page. Pages with one name are tabs of one browser, and share its disk. Default: a new browser. */
   page(browser?: string): TestPage

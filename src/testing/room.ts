@@ -4,6 +4,7 @@ import { PagePeer } from '../client/page/peer.js'
 import type { RoomHandle } from '../client/room-handle.js'
 import type { GuestPlatform } from '../guests/platform.js'
 import { defaultSnapshotSizes } from '../host/log/state-machine.js'
+import type { PageMailbox } from '../mailbox/page-mailbox.js'
 import { isUnsent } from '../shared/unsent-marks.js'
 import type { Value } from '../shared/value.js'
 import { SimBrowser } from '../simulation/doubles/browser.js'
@@ -57,7 +58,7 @@ interface Site {
 const tabDelay = 0.1
 /** The longest time until a peer notices a broken link, ms. WebRTC takes seconds, which tests need not wait for. */
 const lostWithin = 100
-/** The same on a realistic internet, where a link also takes several round trips to open. */
+/** The same in a realistic room, where a link also takes several round trips to open. */
 const realistic = { lostWithin: 5_000, connectTrips: 4 } as const
 /** How long a page counts as a newcomer, ms. A join takes a few heartbeats, unless it waits for other peers. */
 const joinedWithin = 500
@@ -88,15 +89,22 @@ export class TestRoom implements Stage {
   /** `number` tells this room from the others of its network, also from private ones of the same name. */
   constructor(surroundings: Surroundings, name: string, number: number) {
     const { world, latency, internet } = surroundings
-    const links = internet.isRealistic
-      ? { connect: 2 * realistic.connectTrips * latency, lostWithin: realistic.lostWithin }
-      : { connect: latency, lostWithin }
+    const isRealistic = (): boolean => internet.isRealisticIn(this)
     const isConnected = ({ browser }: Station): boolean => internet.device(browser).isConnected
     const hasSignaling = ({ thread }: Station): boolean =>
       [...internet.sockets].every((socket) => socket.worker !== thread || socket.works)
     this.name = name
     this.world = world
-    this.ether = new Ether(world, { tabDelay, remoteDelay: latency, ...links })
+    this.ether = new Ether(world, {
+      tabDelay,
+      remoteDelay: latency,
+      get connect() {
+        return isRealistic() ? 2 * realistic.connectTrips * latency : latency
+      },
+      get lostWithin() {
+        return isRealistic() ? realistic.lostWithin : lostWithin
+      },
+    })
     this.ether.signaling = (a, b) => hasSignaling(a) && hasSignaling(b)
     this.ether.isSilent = (a, b) => a.browser !== b.browser && !(isConnected(a) && isConnected(b))
     this.internet = internet
@@ -151,6 +159,8 @@ export class TestRoom implements Stage {
       this.#seats.delete(seat)
       onClosed()
     })
+    // A witness decides by probes and by how long a silence lasts, so shorter times would change its results.
+    if ((peer.mailbox as PageMailbox | undefined)?.settings.witness) this.internet.realisticRooms.add(this)
     const seat: Seat = { peer, platform, browser, thread, isWell: true, since: this.world.now }
     this.#seats.add(seat)
     return peer

@@ -29,11 +29,10 @@ export class SimInternet {
   readonly world: World
   /** From a page to the server, ms. */
   readonly latency: number
-  /**
-   * False: a page's first dial takes no time, the server notices a browser that goes offline at once, and no member
-   * answers a probe. True: all three are as in real browsers.
-   */
+  /** True makes all rooms realistic. See `isRealisticIn`. */
   isRealistic = false
+  /** The rooms that are realistic in any case. */
+  readonly realisticRooms: Set<object> = new Set()
   /** The sockets of living pages, whether or not they are connected. */
   readonly sockets: Set<SimSocket> = new Set()
   readonly seats: Set<ServerSeat> = new Set()
@@ -59,6 +58,14 @@ export class SimInternet {
 
   get server(): ServerState {
     return this.#server
+  }
+
+  /**
+   * False: a page's first dial takes no time, the server notices a browser that goes offline at once, and no member
+   * answers a probe. True: all three are as in real browsers.
+   */
+  isRealisticIn(room: object): boolean {
+    return this.isRealistic || this.realisticRooms.has(room)
   }
 
   device(browserId: string): SimDevice {
@@ -165,7 +172,7 @@ export class SimInternet {
   #followSeat(seat: ServerSeat): void {
     const { device } = seat.socket
     if (device.line === 'offline') seat.isAbandoned = true
-    if (device.line === 'offline' && !this.isRealistic) this.leave(seat, false)
+    if (device.line === 'offline' && !this.isRealisticIn(seat.socket.room)) this.leave(seat, false)
     else if (device.isConnected && !seat.isAbandoned) {
       seat.timeOut?.cancel()
       seat.timeOut = null

@@ -37,7 +37,7 @@ export function overSocket(caller: Caller, links: PageLinks, ...opening: Paramet
     [...internet.sockets].find((one) => one.room === stage && one.page === thread)
   const isListed = (other: OpenPage): boolean =>
     other.peer !== peer &&
-    (socketOf(other.thread)?.works ?? (!internet.isRealistic && internet.serves(other.browser.id)))
+    (socketOf(other.thread)?.works ?? (!internet.isRealisticIn(stage) && internet.serves(other.browser.id)))
   const present = (): OpenPage[] => stage.pagesReachedBy(browser).filter(isListed)
   /** The peers that have gone without a word, and that the server still lists. */
   const vanished = (): string[] =>
@@ -93,7 +93,7 @@ export function overSocket(caller: Caller, links: PageLinks, ...opening: Paramet
       links.sendGoodbyes(
         goodbyes.filter((one) => one.link !== 'signaling' || (socket.works && present().some(is(one.peerId)))),
       ),
-    reasonAgainstFork: () => (internet.isRealistic ? reasonAgainstFork() : links.reasonAgainstFork()),
+    reasonAgainstFork: () => (internet.isRealisticIn(stage) ? reasonAgainstFork() : links.reasonAgainstFork()),
     beginAgain: () => socket.isUp || socket.kick(),
     kick: (hasSlept) => (hasSlept ? socket.probe() : socket.kick()),
     setMembers: (members, now) => {

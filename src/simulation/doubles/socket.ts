@@ -65,7 +65,7 @@ export class SimSocket {
     this.#prng = internet.world.prng.fork(`socket ${owner.worker.name}`)
     internet.sockets.add(this)
     owner.worker.onDeath(() => this.close(false))
-    if (!internet.isRealistic && internet.serves(this.browserId)) this.#enter()
+    if (!internet.isRealisticIn(this.room) && internet.serves(this.browserId)) this.#enter()
     else {
       this.#firstTimer = this.page.clock.after(firstDialsMs, () => this.#failFirst())
       this.#dial()

@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest'
+import { mailbox } from '../mailbox/index.js'
+import { planTrip } from '../mailbox/test-trip.js'
+import { doublesOf } from './doubles.js'
+
+it('a barrier passes for both of two players, although one is offline for 4 s when the other arrives', async () => {
+  const { network, enter, done } = await planTrip('/signal', {}, { defaults: '2027-02' })
+  const [ann, ben] = [await enter('ann'), await enter('ben')]
+  const wait = ({ room }: typeof ann) => room.barrier('turn', { parties: 2 }).wait()
+  await network.settle()
+  const waits = [wait(ann)]
+  await network.advance(500)
+  network.goOffline('ann')
+  const results = Promise.allSettled([...waits, wait(ben)])
+  await network.advance(4_000)
+  network.goOnline('ann')
+  expect(await done(results)).toMatchObject([{ value: { phase: 1 } }, { value: { phase: 1 } }])
+})
+
+it.each([
+  ['2027-02', undefined, true],
+  ['2027-02', false, false],
+  ['2027-01', undefined, false],
+  ['2027-01', true, true],
+] as const)(
+  'with %s and `witness: %s`, the server still lists a browser that has just gone offline: %s',
+  async (defaults, witness, isListed) => {
+    const { network, enter } = await planTrip('/signal', {}, { defaults, mailbox: mailbox('/signal', { witness }) })
+    await enter('ann')
+    await network.page('ann').join('a room without a mailbox')
+    network.goOffline('ann')
+    const listed = [...doublesOf(network).internet.seats].map(({ socket }) => socket.room)
+    expect(listed).toMatchObject(isListed ? [{ name: 'trip' }] : [])
+  },
+)
