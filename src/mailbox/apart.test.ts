@@ -117,7 +117,8 @@ describe('[X1][X3] histories that have parted', () => {
 
 it('[X7] a longer history that was cut off from the box ends for the saved one, and lists its own write', async () => {
   const storage = new TestStorage()
-  const { enter, network, done } = await planTrip(storage)
+  // The old date: a page with a witness goes on by itself, before Bob can call `recover()`.
+  const { enter, network, done } = await planTrip(storage, {}, { defaults: '2027-01' })
   let isCut = false
   const ofBob = Object.assign(new TestStorage(), { copies: storage.copies })
   ofBob.before = () => isCut && Promise.reject(new Error('down'))

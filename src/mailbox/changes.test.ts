@@ -14,7 +14,7 @@ const hex = (bytes: unknown) => Buffer.from(bytes as Uint8Array).toString('hex')
 
 async function withChanges() {
   const storage = new TestStorage()
-  const trip = await planTrip(storage, {}, { mailbox: mailbox(storage, { changes: true }) })
+  const trip = await planTrip(storage)
   const { key } = await keysOf('trip', (await roomKeysOf('trip', trip.secret))?.linkKey)
   const versions = () => [...new Set([...storage.copies.values()].map(([version]) => version))]
   /** Whether any stored copy has these bytes, also one that no reader needs. */
@@ -51,7 +51,7 @@ describe('[X11] a room with changes', () => {
     await visit('ben', async () => {})
     expect((await traffic(() => visit('ann', ({ set }) => set('city', 'Porto')))).up).toBeLessThan(2_000)
     expect((await traffic(() => visit('ben', ({ set }) => set('day', 'Monday')))).down).toBeLessThan(2_000)
-    const cat = await enter('cat', { mailbox: mailbox(storage) })
+    const cat = await enter('cat', { mailbox: mailbox(storage, { changes: false }) })
     await cat.set('car', 'red')
     await cat.saved()
     await cat.crash()

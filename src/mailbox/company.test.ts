@@ -4,9 +4,9 @@ import { ComityProvider } from '../yjs/index.js'
 import { Pace } from './pace.js'
 import { planTrip, TestStorage } from './test-trip.js'
 
-async function together(leader = {}) {
+async function together(leader = {}, usual = {}) {
   const storage = new TestStorage()
-  const trip = await planTrip(storage)
+  const trip = await planTrip(storage, {}, usual)
   const [ann, ben, cat] = [await trip.enter('ann', leader), await trip.enter('ben'), await trip.enter('cat')]
   await trip.network.settle()
   expect(ann.room.leader).toBe(ann.room.peerId)
@@ -112,7 +112,8 @@ describe('[X4] pages that are online together', () => {
   })
 
   it('a split gives a lock no second holder, although both sides reach the box', async () => {
-    const { ann, cat, network } = await together()
+    // The old date: no probe crosses a partition, so with a witness each side goes on.
+    const { ann, cat, network } = await together({}, { defaults: '2027-01' })
     network.partition(['cat'])
     await ann.set('city', 'Porto')
     await network.advance(30_000)

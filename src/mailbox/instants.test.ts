@@ -43,6 +43,7 @@ describe('[X3] a player returns after her partner has moved', () => {
 })
 
 describe('[X7] a saved ticket is not given out again', () => {
+  // With the old date her stale tab has no draft, but a history that can decide.
   const tabs = (['2027-01', '2027-02'] as const).flatMap((date) => steps(12, 4).map((ms) => [date, ms] as const))
   it.each(everyNth(tabs, 7, 2))('%s: she opens a tab, and her stale tab ends %i ms later', async (defaults, ms) => {
     const { visit, enter, open, done, network } = await planTrip('/signal', {}, { defaults })

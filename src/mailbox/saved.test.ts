@@ -12,6 +12,9 @@ const ticket = ({ done }: Trip, { room }: Person) => done(room.counter('tickets'
 const takeSeat = async ({ done }: Trip, { room }: Person, seat: string) =>
   (await done(room.store.update(seat, (owner) => owner ?? room.user))).value
 
+/** Takes the old date, since a page with a witness decides nothing offline. */
+const planOfflineDecisions = () => planTrip('/signal', {}, { defaults: '2027-01' })
+
 /** Ann has left last, opens the app offline, and writes one key so many times. */
 async function annWritesOffline(trip: Trip, times: number) {
   await trip.visit('ann', ({ set }) => set('city', 'Porto'))
@@ -59,7 +62,7 @@ describe('[X7] saved work never loses to unsent work', () => {
   )
 
   it('the log of a closed tab does not bring the longer history back', async () => {
-    const trip = await planTrip()
+    const trip = await planOfflineDecisions()
     const { enter, network } = trip
     const first = await annWritesOffline(trip, 10)
     await ticket(trip, first)
@@ -92,7 +95,7 @@ describe('[X7] saved work never loses to unsent work', () => {
   })
 
   it.each([1, 2])('a saved phase stays after she has passed %i offline', async (count) => {
-    const trip = await planTrip()
+    const trip = await planOfflineDecisions()
     const { enter, visit, network, done } = trip
     const vote = async ({ room }: Person) =>
       (await done(room.barrier('vote', { parties: 1, count: 'users' }).wait({ value: room.user }))).phase
@@ -111,7 +114,7 @@ describe('[X7] saved work never loses to unsent work', () => {
   })
 
   it('a saved phase stays after she has passed more offline, hours later and so under higher tokens', async () => {
-    const trip = await planTrip()
+    const trip = await planOfflineDecisions()
     const { enter, visit, network, done } = trip
     const barrierOf = ({ room }: Person) => room.barrier('vote', { parties: 1, count: 'users' })
     const vote = (person: Person) => done(barrierOf(person).wait({ value: person.room.user }))
@@ -132,7 +135,7 @@ describe('[X7] saved work never loses to unsent work', () => {
   it.each([false, true])(
     'a call that she makes as she wakes does not overtake the carry of a saved seat, frozen: %s',
     async (frozen) => {
-      const trip = await planTrip()
+      const trip = await planOfflineDecisions()
       const { visit, network, done } = trip
       const doubles = doublesOf(network)
       const take = ({ room }: Person) => done(room.store.compareAndSet('seat', { revision: 0 }, room.user))
@@ -154,7 +157,7 @@ describe('[X7] saved work never loses to unsent work', () => {
   )
 
   it.each(['alone', 'in a second tab'])('tokens stay above a saved one when she carries its copy %s', async (how) => {
-    const trip = await planTrip()
+    const trip = await planOfflineDecisions()
     const { enter, visit, network, done } = trip
     const write = ({ room }: Person) =>
       done(room.locks.request('till', (lock) => room.store.set('till', 1, { fence: lock }).then(() => lock.token)))

@@ -45,14 +45,12 @@ export async function sealAs(version: number, packed: Uint8Array, key: CryptoKey
   return new Uint8Array(Buffer.concat([head, Buffer.from(await crypto.subtle.encrypt(algorithm, key, packed.slice()))]))
 }
 
-/** The same with `'2027-02'`, on a network that notices faults as late as a real one. */
-export async function planWitnessedTrip(options: NetworkOptions = {}) {
-  const trip = await planTrip('/signal', options, { defaults: '2027-02' })
-  const doubles = doublesOf(trip.network)
-  doubles.internet.isRealistic = true
-  return { ...trip, doubles }
+/** `planTrip` with the network's own mailbox. */
+export function planWitnessedTrip(options: NetworkOptions = {}) {
+  return planTrip('/signal', options)
 }
 
+/** Pages join with the four options of the README, and with `usual` on top of them. */
 export async function planTrip(
   where: string | MailboxStorage = '/signal',
   options: NetworkOptions = {},
@@ -86,7 +84,7 @@ export async function planTrip(
   /** Opens a page, and does not wait for its room. */
   async function open(name: string, more: JoinOptions = {}) {
     const page = network.page(name)
-    const given = { defaults: '2027-01', secret, signaling: '/signal', user: name, mailbox: mailbox(where) } as const
+    const given = { defaults: '2027-02', secret, signaling: '/signal', user: name, mailbox: mailbox(where) } as const
     const room = await done(page.join('trip', { ...given, ...usual, ...more }))
     const status = observeMailbox(room)
     const saved = () => until(() => room.unsaved.current === 0 && status.current.state === 'current')
@@ -114,5 +112,5 @@ export async function planTrip(
     return result
   }
 
-  return { network, secret, warnings, until, done, open, enter, visit }
+  return { network, doubles: doublesOf(network), secret, warnings, until, done, open, enter, visit }
 }

@@ -202,7 +202,7 @@ describe('[X8] the stored mark', () => {
     await reach(ann, 'saved')
     await done(ann.room.leave())
     void ann.page.forget('trip', { secret, ifSaved: true })
-    const options = { defaults: '2027-01', secret, signaling: '/signal', mailbox: mailbox(storage) } as const
+    const options = { defaults: '2027-02', secret, signaling: '/signal', mailbox: mailbox(storage) } as const
     const room = await done(ann.page.join('trip', options))
     await until(() => observeSaving(room).current.state === 'saved')
     expect(await isUnsent('ann')).toBe(false)

@@ -4,19 +4,19 @@ import { serveGuests } from '../guests/index.js'
 import type { Room } from '../index.js'
 import { planTrip } from '../mailbox/test-trip.js'
 import { ComityProvider } from '../yjs/index.js'
-import { doublesOf } from './doubles.js'
 import { createNetwork } from './index.js'
 
+/** Takes the old date, for the timing of a room without a witness. */
 async function trip() {
-  const planned = await planTrip()
-  const doubles = doublesOf(planned.network)
+  const planned = await planTrip('/signal', {}, { defaults: '2027-01' })
+  const { doubles } = planned
   /** What signaling tells the open page of that browser. */
   const signalingOf = (browser: string) => {
     const socket = [...doubles.internet.sockets].find(({ browserId }) => browserId === doubles.idOf(browser))
     return { isUp: socket?.isUp, shown: socket?.shown.length, isUnsure: socket?.isUnsure }
   }
   const heardBy = (room: Room) => room.members.current.filter(({ connected }) => connected).length
-  return { ...planned, doubles, signalingOf, heardBy }
+  return { ...planned, signalingOf, heardBy }
 }
 
 describe('goOffline', () => {

@@ -4,14 +4,14 @@ import { planTrip } from '../mailbox/test-trip.js'
 import { doublesOf } from './doubles.js'
 
 it('a barrier passes for both of two players, although one is offline for 4 s when the other arrives', async () => {
-  const { network, enter, done } = await planTrip('/signal', {}, { defaults: '2027-02' })
+  const { network, enter, done } = await planTrip()
   const [ann, ben] = [await enter('ann'), await enter('ben')]
   const wait = ({ room }: typeof ann) => room.barrier('turn', { parties: 2 }).wait()
   await network.settle()
-  const waits = [wait(ann)]
+  const first = wait(ann)
   await network.advance(500)
   network.goOffline('ann')
-  const results = Promise.allSettled([...waits, wait(ben)])
+  const results = Promise.allSettled([first, wait(ben)])
   await network.advance(4_000)
   network.goOnline('ann')
   expect(await done(results)).toMatchObject([{ value: { phase: 1 } }, { value: { phase: 1 } }])
