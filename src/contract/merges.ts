@@ -35,12 +35,17 @@ export interface EndedStore {
   readonly ties?: readonly Tie[]
   /** Absent if release 0.4.0 has saved the store. */
   readonly calls?: Calls | undefined
+  /** By key, the last `set` or `delete` of a session from before the parting. Absent if release 0.12.0 has saved the store. */
+  readonly numbers?: ReadonlyMap<string, NumberedWrite>
   /**
    * The encoded machine after the entry `index`, as if its history had not ended. Pages show it, and may fork it,
    * until the store is carried (N3). Absent afterwards, for a resident or a copied disk, and in release 0.8.0.
    */
   readonly state?: { readonly index: number; readonly data: Uint8Array } | undefined
 }
+
+/** A write, by its session and its number there (S2). `isLast`: it is the last write of its key. */
+export type NumberedWrite = readonly [session: number, number: number, isLast: boolean]
 
 /** What an ended history knew of `resize` and `retry`, whose results are no keys. */
 export interface Calls {

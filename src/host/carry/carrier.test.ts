@@ -43,7 +43,7 @@ class History {
   hasMailbox = false
 
   /** It keeps no entries. */
-  readonly raft = { entryTerm: () => null }
+  readonly raft = { entryTerm: () => null, entriesAfter: () => [] }
 
   static found(version = 4) {
     const history = new History()

@@ -6,6 +6,7 @@ import { encodeMachine, type MachineState } from '../../machine/machine.js'
 import { queue } from '../../machine/queue/queue.js'
 import type { Lineage } from '../../storage/storage.js'
 import { aloneFrom, asFork } from '../carry/copied-store.js'
+import { numbersIn } from '../carry/repeats.js'
 import { endedStoreOf } from '../carry/taken-along.js'
 import type { HistoryActionsParts } from '../history-actions.js'
 import type { StateMachine } from '../log/state-machine.js'
@@ -94,7 +95,7 @@ export function leaveHistory(
       roomId,
       tokenFloor,
       shared,
-      ended: ended && prepare({ ...ended, ...state }),
+      ended: ended && prepare({ ...ended, ...state, numbers: numbersIn(log, logged, partsAt) }),
     },
   })
   // The page repeats what it can, and reports the outcome of other commands as unknown.

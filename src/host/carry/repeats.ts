@@ -1,0 +1,44 @@
+/**
+ * A write that is under way at a fork can be applied in both histories, under two dots (N4). Its session and its number
+ * are the same in both, and a session's commands are applied in the order of their numbers (S2).
+ */
+import type { EndedStore, NumberedWrite } from '../../contract/merges.js'
+import { decodeInstruction } from '../../machine/instruction.js'
+import type { MachineState } from '../../machine/machine.js'
+import type { CarriedChange } from '../../machine/store/command.js'
+import { originOf } from '../../machine/store/origins.js'
+import type { Entry } from '../../raft/entry.js'
+import type { Raft } from '../../raft/raft.js'
+
+/** The `numbers` of an ended store. `machine` has applied all of `log`. */
+export function numbersIn(log: readonly Entry[], { store }: MachineState, partsAt: number): Map<string, NumberedWrite> {
+  const numbers = new Map<string, NumberedWrite>()
+  for (const entry of log) {
+    const [session = partsAt, number = 0, key = ''] = writeIn(entry)
+    const revision = originOf(store.origins, key)?.revision ?? 0
+    if (session < partsAt && entry.index <= revision) numbers.set(key, [session, number, entry.index === revision])
+  }
+  return numbers
+}
+
+/** If one session has written a key in both histories, the result's dots say which write has replaced the other. */
+export function withRepeats(ended: EndedStore, { store }: MachineState, raft: Pick<Raft, 'entriesAfter'>): EndedStore {
+  const changes = ended.changes.map((change): CarriedChange => {
+    const [own, origin] = [ended.numbers?.get(change.key), originOf(store.origins, change.key)]
+    const [entry] = own && origin ? raft.entriesAfter(origin.revision - 1) : []
+    const [session, number = 0] = entry ? writeIn(entry) : []
+    if (!own || !origin || session !== own[0]) return change
+    const [dot] = origin.dots
+    if (own[2] && own[1] <= number) return { ...change, dots: [dot] }
+    return own[1] >= number ? { ...change, dots: [...change.dots, dot] } : change
+  })
+  return { ...ended, changes }
+}
+
+/** Empty unless the entry is a `set` or a `delete`. */
+function writeIn(entry: Entry): readonly [session?: number, number?: number, key?: string] {
+  const said = entry.type === 'command' ? decodeInstruction(entry.data) : null
+  const command = said?.type === 'numbered' ? said.command : null
+  const isPlain = said?.type === 'numbered' && (command?.type === 'store.set' || command?.type === 'store.delete')
+  return isPlain ? [said.session, said.number, command.key] : []
+}
