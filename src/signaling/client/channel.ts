@@ -21,7 +21,7 @@ import {
   dialLimitMs,
   dialMs,
   pingMs,
-  pongMs,
+  pongLimitMs,
   probeLimitMs,
   registerSilenceMs,
   relaySilenceMs,
@@ -43,9 +43,9 @@ export interface ChannelIdentity {
 /** What `SignalingClient` uses of a server's `Channel`, and of the channel of the transports. Only a server relays. */
 export type SignalingChannel = Omit<
   Channel,
-  'routeTo' | 'relay' | 'lookAgain' | 'authorizeAgain' | 'forbids' | 'isKept'
+  'routeTo' | 'relay' | 'lookAgain' | 'authorizeAgain' | 'forbids' | 'isKept' | 'isAsking'
 > &
-  Partial<Pick<Channel, 'routeTo' | 'relay' | 'lookAgain' | 'authorizeAgain' | 'forbids' | 'isKept'>> & {
+  Partial<Pick<Channel, 'routeTo' | 'relay' | 'lookAgain' | 'authorizeAgain' | 'forbids' | 'isKept' | 'isAsking'>> & {
     readonly remedy?: string | undefined
     readonly isClaiming?: boolean
     /** True if no transport but a pairing is up. */
@@ -163,6 +163,11 @@ export class Channel {
     return this.#state === 'stopped'
   }
 
+  /** Whether a dial or a ping waits for its answer. */
+  get isAsking(): boolean {
+    return this.up ? this.#pongDueAt !== null : this.#state === 'dialing'
+  }
+
   /** Failures since the last connection that lasted. */
   get failures(): number {
     return this.#failures
@@ -232,7 +237,7 @@ export class Channel {
 
   /** Dials now, or pings an open socket. The page calls it when its network has changed. */
   kick(): void {
-    this.#check(dialMs, pongMs)
+    this.#check(dialLimitMs(0, this.#rttMs))
   }
 
   /** Like `kick`, for a socket that is suspected dead: it gets only a few round trips. */
@@ -242,7 +247,7 @@ export class Channel {
     this.#check(this.#serverId === undefined ? dialMs : 2 * limitMs, limitMs)
   }
 
-  #check(stuckAfterMs: number, pongWithinMs: number): void {
+  #check(stuckAfterMs: number, pongWithinMs?: number): void {
     const isStuck = this.#state === 'dialing' && this.#platform.now() - this.#dialedAt >= stuckAfterMs
     if (this.#state === 'waiting' || isStuck) {
       this.#failures = 0
@@ -263,7 +268,7 @@ export class Channel {
     this.#cancelWait()
     this.#asked = { existing }
     this.#ownId = roomId
-    if (!existing && this.#pongDueAt === null) this.#arm(registerSilenceMs, () => this.#ping(pongMs))
+    if (!existing && this.#pongDueAt === null) this.#arm(registerSilenceMs, () => this.#ping())
     this.#send({ type: 'register', roomId, existing })
   }
 
@@ -311,7 +316,7 @@ export class Channel {
   #dial(token = this.#identity.token): void {
     this.#state = 'dialing'
     this.#dialedAt = this.#platform.now()
-    const limitMs = dialLimitMs(this.#failures)
+    const limitMs = dialLimitMs(this.#failures, this.#rttMs)
     this.#arm(limitMs, () => this.#fail(`did not answer within ${limitMs} ms`))
     this.#dialNumber += 1
     const dial = this.#dialNumber
@@ -491,10 +496,10 @@ export class Channel {
   #expectSilence(): void {
     this.#pongDueAt = null
     if (this.#relay?.isInUse && !this.#socket?.isLocal) this.#arm(relaySilenceMs, () => this.probe())
-    else this.#arm(pingMs, () => this.#ping(pongMs))
+    else this.#arm(pingMs, () => this.#ping())
   }
 
-  #ping(withinMs: number): void {
+  #ping(withinMs = pongLimitMs(this.#rttMs)): void {
     const now = this.#platform.now()
     if (this.#pongDueAt !== null && this.#pongDueAt <= now + withinMs) return
     this.#pongDueAt = now + withinMs

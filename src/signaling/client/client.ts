@@ -255,6 +255,11 @@ export class SignalingClient {
     return this.#channels.some(({ unsureUntil = 0 }) => unsureUntil > this.#platform.now())
   }
 
+  /** True while a dial or a ping of a server waits for its answer. */
+  get isAsking(): boolean {
+    return this.#channels.some(({ isAsking }) => isAsking)
+  }
+
   /** The routes to each peer that a server relays to. */
   get routes(): ReadonlyMap<string, readonly string[]> {
     const routes = new Map<string, string[]>()

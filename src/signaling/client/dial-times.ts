@@ -29,7 +29,7 @@ export const absentAfterMs = 5_000
 export const registerSilenceMs = 1_500
 /**
  * A page cannot see the server's pings, so it sends its own: one after `pingMs` of silence. It
- * waits `pongMs` for the answer.
+ * waits at least `pongMs` for the answer.
  */
 export const pingMs = 20_000
 export const pongMs = 5_000
@@ -52,12 +52,17 @@ export const relayPauseMs = 10_000
  * trips, and at least a second, let TCP repeat a lost segment.
  */
 export function probeLimitMs(rttMs: number): number {
-  return Math.min(pongMs, Math.max(1_000, 3 * rttMs))
+  return Math.min(pingMs, Math.max(1_000, 3 * rttMs))
 }
 
-/** The time that a dial has after so many failures in a row, ms. */
-export function dialLimitMs(failures: number): number {
-  return Math.min(dialMsMax, dialMs * 2 ** failures)
+/** The same for a routine ping, ms. */
+export function pongLimitMs(rttMs: number): number {
+  return Math.max(pongMs, probeLimitMs(rttMs))
+}
+
+/** The time that a dial has after so many failures in a row, ms. It fits six of the last round trips. */
+export function dialLimitMs(failures: number, rttMs = 0): number {
+  return Math.min(dialMsMax, Math.max(dialMs * 2 ** failures, 6 * rttMs))
 }
 
 /**

@@ -7,6 +7,8 @@ export type Line = 'up' | 'offline' | 'silent'
 /** The phone or laptop of one browser: its line, and all that stops when it sleeps. `SimInternet` changes it. */
 export class SimDevice {
   line: Line = 'up'
+  /** Added to each way between its pages and signaling, ms. */
+  lag = 0
   /** True once its links to other browsers have given up, until it is connected again. */
   isGivenUp = false
   /** Whether `performance.now()` of its later pages counts the time of a sleep. Platforms differ. */

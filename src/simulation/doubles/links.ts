@@ -82,8 +82,8 @@ export function overSocket(caller: Caller, links: PageLinks, ...opening: Paramet
   return {
     ...links,
     get peers() {
-      const { isUp, shown, isUnsure } = socket
-      return { ...links.peers, shown, answer: isUp ? ('server' as const) : undefined, isUnsure }
+      const { isUp, shown, isUnsure, isAsking } = socket
+      return { ...links.peers, shown, answer: isUp ? ('server' as const) : undefined, isUnsure, isAsking }
     },
     registrar: registrar && {
       lookUp: () => socket.ask(() => registrar.lookUp()),

@@ -1,7 +1,7 @@
 /** The signaling client of one life of a page. It dials, pings and backs off at the times of `signaling/client/channel.ts`. */
 import type { Timer } from '../../shared/instant.js'
 import { firstDials, firstDialsMs } from '../../signaling/client/client.js'
-import { backOffMs, dialLimitMs, dialMs, pingMs, pongMs, probeLimitMs } from '../../signaling/client/dial-times.js'
+import { backOffMs, dialLimitMs, pingMs, pongLimitMs, probeLimitMs } from '../../signaling/client/dial-times.js'
 import type { SimDevice } from './device.js'
 import type { ServerSeat, SimInternet } from './internet.js'
 import type { Prng } from './prng.js'
@@ -51,6 +51,8 @@ export class SimSocket {
   #dialedAt: number | null = null
   #pongDueAt: number | null = null
   #upSince = 0
+  /** The round trip of the last answer, ms. */
+  #rttMs = 0
   #unsureUntil = Number.NEGATIVE_INFINITY
 
   constructor(internet: SimInternet, owner: SocketOwner) {
@@ -92,6 +94,11 @@ export class SimSocket {
     return this.#now < this.#unsureUntil
   }
 
+  /** As in `Surroundings`. */
+  get isAsking(): boolean {
+    return (this.#dialedAt ?? this.#pongDueAt) !== null
+  }
+
   /** Asks now, or as soon as the socket works. */
   ask<T>(question: () => Promise<T>): Promise<T> {
     return this.works ? question() : new Promise((resolve) => this.#waiting.push(() => resolve(question())))
@@ -99,13 +106,13 @@ export class SimSocket {
 
   /** Dials now, or pings. */
   kick(): void {
-    this.#check(dialMs, pongMs)
+    this.#check(dialLimitMs(0, this.#rttMs), pongLimitMs(this.#rttMs))
   }
 
   /** Like `kick`, for a socket that is suspected dead. */
   probe(): void {
-    const limit = probeLimitMs(2 * this.#internet.latency)
-    this.#check(2 * limit, limit)
+    const limit = probeLimitMs(this.#rttMs)
+    this.#check(this.#rttMs > 0 ? 2 * limit : Math.max(dialLimitMs(0), 2 * probeLimitMs(this.#trip)), limit)
   }
 
   close(isGoodbye: boolean): void {
@@ -127,9 +134,11 @@ export class SimSocket {
   followLine(): void {
     const seat = this.#seat
     if (!seat) return
+    if (this.works && this.#pongDueAt !== null) this.#answerPing(this.#pongDueAt - this.#now)
     if (this.works) this.#answerWaiting()
     else if (this.device.line === 'offline') this.#failIn(0, seat)
-    else if (!this.#timer) this.#arm(pingMs - ((this.#now - this.#upSince) % pingMs), () => this.#ping(pongMs))
+    else if (!this.#timer)
+      this.#arm(pingMs - ((this.#now - this.#upSince) % pingMs), () => this.#ping(pongLimitMs(this.#rttMs)))
   }
 
   closedByServer(seat: ServerSeat): void {
@@ -150,22 +159,30 @@ export class SimSocket {
   }
 
   #ping(within: number): void {
-    if (this.works || (this.#pongDueAt !== null && this.#pongDueAt <= this.#now + within)) return
+    if (this.#answerPing(within) || (this.#pongDueAt !== null && this.#pongDueAt <= this.#now + within)) return
     this.#pongDueAt = this.#now + within
-    this.#arm(within, () => {
-      this.#pongDueAt = null
-      if (!this.works) this.#fail()
-    })
+    this.#arm(within, () => this.#fail())
+  }
+
+  /** A pong that would come within that many ms comes at once, so that a sound socket costs no events. */
+  #answerPing(within: number): boolean {
+    if (!this.works || (this.device.lag > 0 && this.#trip >= within)) return false
+    this.#timer?.cancel()
+    this.#timer = this.#pongDueAt = null
+    this.#rttMs = this.#trip
+    return true
   }
 
   #dial(): void {
-    const takes = 2 * dialTrips * this.#internet.latency
+    const [takes, limit] = [dialTrips * this.#trip, dialLimitMs(this.#failures, this.#rttMs)]
+    const isTooSlow = this.device.lag > 0 && takes > limit
     this.#dialedAt = this.#now
-    this.#arm(this.device.line === 'offline' ? 0 : takes, () => {
-      if (this.#internet.serves(this.browserId)) {
+    this.#arm(this.device.line === 'offline' ? 0 : isTooSlow ? limit : takes, () => {
+      if (isTooSlow) this.#fail()
+      else if (this.#internet.serves(this.browserId)) {
         this.#enter()
         this.#owner.answered()
-      } else if (this.device.line === 'silent') this.#arm(dialLimitMs(this.#failures) - takes, () => this.#fail())
+      } else if (this.device.line === 'silent') this.#arm(limit - takes, () => this.#fail())
       else this.#fail()
     })
   }
@@ -174,6 +191,7 @@ export class SimSocket {
     const { seat, unsureMs } = this.#internet.enter(this)
     this.#seat = seat
     this.#upSince = this.#now
+    this.#rttMs = this.#trip
     this.#unsureUntil = this.#now + unsureMs
     this.#failures = 0
     this.#firstTimer?.cancel()
@@ -213,6 +231,11 @@ export class SimSocket {
       this.#timer = null
       run()
     })
+  }
+
+  /** To the server and back, ms. */
+  get #trip(): number {
+    return 2 * (this.#internet.latency + this.device.lag)
   }
 
   get #now(): number {

@@ -170,7 +170,7 @@ export class PageNetwork {
     const dialing = obstacle && obstacle === this.#platform.withoutRelay ? this.#unlinked() : those('failing')
     const shown = this.#shown()
     const keepers = shown.filter((peerId) => isKeeperId(this.#visible.get(peerId)))
-    const { objection, isClaiming, remedy, answer, isKept, isUnsure } = this.#signaling ?? {}
+    const { objection, isClaiming, remedy, answer, isKept, isUnsure, isAsking } = this.#signaling ?? {}
     const [connecting, silent] = [those('connecting'), those('silent')]
     return {
       shown,
@@ -185,6 +185,7 @@ export class PageNetwork {
       answer,
       isKept,
       isUnsure,
+      isAsking,
     }
   }
 

@@ -50,6 +50,8 @@ export interface Surroundings {
   readonly answer?: 'server' | 'transport' | undefined
   /** True while that server's list may lack a page that has yet to dial again, as after a restart (X2). */
   readonly isUnsure?: boolean | undefined
+  /** True while a dial or a ping of a server waits for its answer. */
+  readonly isAsking?: boolean | undefined
   /** True if a server knows a keeper of the room, which may be down. */
   readonly isKept?: boolean | undefined
   /** Those of `shown` that are keepers. */
