@@ -36,6 +36,8 @@ export type MailCall =
       readonly isAlone: boolean
       /** Signaling answers, so that the page's next life could go on from a letter. */
       readonly isOnline: boolean
+      /** The peers that signaling shows. Absent from a page of release 0.12.0. */
+      readonly shown?: readonly string[]
       /** The ids of all copies in the box, the leading one first (X7). */
       readonly order: readonly string[]
     }

@@ -94,6 +94,11 @@ export class Box {
     return last && isLayer(last) ? last.shape.bytes : (last?.weight ?? 0)
   }
 
+  /** True while a copy is being downloaded. */
+  get isLoading(): boolean {
+    return this.#downloads.size > 0
+  }
+
   get sound(): Copy[] {
     return [...this.copies.values()].filter((copy) => typeof copy !== 'string')
   }

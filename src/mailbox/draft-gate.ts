@@ -21,12 +21,15 @@ export interface GateOwner {
   /** Calls `show`. The calls of a visit go on before the page's listeners hear that it is ready. */
   look(): void
   isCutOff(): boolean
+  /** A decision is about to go out. Calls `show` if the page has to list its box first. */
+  check(): void
 }
 
 interface Held {
   /** The keys and names on which later calls keep their order. */
   readonly names: readonly string[]
   readonly run: () => void
+  readonly isWrite: boolean
 }
 
 type AnyCommand = Parameters<Gate['refuse']>[0]
@@ -35,8 +38,12 @@ export class DraftGate implements Gate {
   readonly #peer: PagePeer
   readonly #owner: GateOwner
   #state: GateState = 'open'
+  /** The page lists its box. Decisions wait, and all calls behind them, so that they keep their order. */
+  #isChecking = false
   /** The app has called `recover()` in this draft. */
   #isLifted = false
+  /** The decisions among the writes that a host has, and has not answered. */
+  #deciding = 0
   #held: Held[] = []
   /** Counts the page's hosts. */
   #host = 0
@@ -59,6 +66,23 @@ export class DraftGate implements Gate {
     return this.#reads > 0 || this.#isLifted
   }
 
+  /** True while a merge would end a hold, or leave the outcome of a decision unknown, and the lease of that still runs. */
+  get keepsLease(): boolean {
+    const { connection, settings } = this.#peer
+    const runs = (lease = settings.timing.lease): boolean => connection.leaseClock.isCertain(lease)
+    const isAtStake = ({ sent, isHolding }: (typeof connection.requests)[number]): boolean => {
+      if (!sent || this.#isDrafted(sent)) return false
+      // A request for a hold goes to the next host by itself.
+      return 'lease' in sent ? isHolding && runs(sent.lease) : runs()
+    }
+    return !this.#isLifted && ((this.#deciding > 0 && runs()) || connection.requests.some(isAtStake))
+  }
+
+  /** True while a call waits here. */
+  get isWaiting(): boolean {
+    return this.#held.length > 0
+  }
+
   /** A read that asks for no draft. */
   roundTrip(): Promise<unknown> {
     return this.#peer.connection.call(this.#roundTrip)
@@ -68,12 +92,14 @@ export class DraftGate implements Gate {
     this.#host += 1
   }
 
-  show(wanted: GateState): void {
+  show(wanted: GateState, isChecking = false): void {
     this.#isLifted &&= wanted === 'draft'
     const [before, state] = [this.#state, this.#isLifted ? 'open' : wanted]
+    const hasChanged = state !== before || isChecking !== this.#isChecking
     this.#state = state
+    this.#isChecking = isChecking
     // Each call asks again, and may wait again.
-    if (state !== before && state !== 'shut') for (const { run } of this.#held.splice(0)) run()
+    if (hasChanged && state !== 'shut') for (const { run } of this.#held.splice(0)) run()
     this.#tellWhy()
   }
 
@@ -82,10 +108,13 @@ export class DraftGate implements Gate {
     if (this.#state === 'draft' && this.#mustWait(command)) throw new NoQuorumError([], message)
   }
 
-  holds(command: AnyCommand, retry: () => void): boolean {
+  holds(command: AnyCommand, retry: () => void, isWrite = false): boolean {
     this.#owner.look()
-    if (!this.#mustWait(command)) return false
-    this.#hold(namesOf(command), retry)
+    const mustWait = this.#mustWait(command)
+    const isDecision = !mustWait && !this.#isDrafted(command) && !isTick(command)
+    if (isDecision) this.#owner.check()
+    if (!mustWait && !(this.#isChecking && (isDecision || this.isWaiting))) return false
+    this.#hold(namesOf(command), retry, isWrite)
     return true
   }
 
@@ -99,7 +128,9 @@ export class DraftGate implements Gate {
   send<T>(call: Call, post: () => Promise<T>): Promise<T> {
     if (call.type === 'recover' && call !== ownFork && call.founds !== 'at-once') return this.#recover(post)
     const isRead = 'consistency' in call && call.consistency !== 'local' && call !== this.#roundTrip
-    if (!isRead && call.type !== 'write') return post()
+    // S16: a release that overtook a write would let it replace the next holder's.
+    const followsWrite = call.type === 'release' && this.#isChecking && this.#held.some(({ isWrite }) => isWrite)
+    if (!isRead && !followsWrite && call.type !== 'write') return post()
     return new Promise((resolve) => {
       const { connection } = this.#peer
       // S2: a holder's write is refused if the hold ends while the write waits here.
@@ -107,8 +138,9 @@ export class DraftGate implements Gate {
       const retry = (): void =>
         resolve(holds ? (connection.call(call, holds) as Promise<T>) : connection.calls.send(call, post))
       if (call.type === 'write') {
-        if (!this.holds(call.command, retry)) resolve(this.#write(call, post))
-      } else if (call.type === 'view' && this.#isBehind([call.name])) this.#hold([], retry)
+        if (!this.holds(call.command, retry, true)) resolve(this.#write(call, post))
+      } else if (this.#isChecking ? this.isWaiting : call.type === 'view' && this.#isBehind([call.name]))
+        this.#hold([], retry)
       else resolve(this.#read(post))
     })
   }
@@ -124,7 +156,11 @@ export class DraftGate implements Gate {
   /** A decision that was under way when the page was cut off can get into the draft. Its answer there does not count. */
   async #write<T>(call: Extract<Call, { type: 'write' }>, post: () => Promise<T>): Promise<T> {
     const { command } = call
-    const answer = await post()
+    const decisions = Number(!this.#isDrafted(command) && !isTick(command))
+    this.#deciding += decisions
+    const answer = await post().finally(() => {
+      this.#deciding -= decisions
+    })
     if (!this.isClosed || this.#isDrafted(command)) return answer
     const [host, before] = [this.#host, this.#listed()]
     const { connection } = this.#peer
@@ -180,8 +216,8 @@ export class DraftGate implements Gate {
     return Boolean(shown && (!fence || fence.name === shown.key))
   }
 
-  #hold(names: readonly string[], run: () => void): void {
-    this.#held.push({ names, run })
+  #hold(names: readonly string[], run: () => void, isWrite = false): void {
+    this.#held.push({ names, run, isWrite })
     this.#tellWhy()
   }
 
@@ -193,6 +229,11 @@ export class DraftGate implements Gate {
     this.#hasWarned = true
     this.#peer.warn(`is cut off: ${message}. Pass onWaiting to join() to tell the user.`)
   }
+}
+
+/** The empty transaction with which a lone game stores its clock decides nothing. */
+function isTick(command: AnyCommand): boolean {
+  return command.type === 'store.transact' && command.success.length + command.failure.length === 0
 }
 
 /** A lock's name is no key, so it keeps no write waiting. */

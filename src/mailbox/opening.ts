@@ -10,6 +10,7 @@ import type { Progress } from '../contract/messages.js'
 import { elapsedAtMost, type Instant, type Timer } from '../shared/instant.js'
 import type { Box } from './box.js'
 import type { MailboxError } from './error.js'
+import type { Outage } from './outage.js'
 import { type Reader, VisitRecord } from './reader.js'
 
 /** Time between two looks that no event causes, ms. People do not notice a delay of that length. */
@@ -57,6 +58,7 @@ export class Opening implements VisitStart {
   readonly #goingOn: GoingOn
   readonly #box: Box
   readonly #reader: Reader
+  readonly #outage: Outage
   readonly #events: OpeningEvents
   readonly #founders: ((hasCopy: boolean) => void)[] = []
   /** Null once the room has been ready in this visit. */
@@ -71,11 +73,12 @@ export class Opening implements VisitStart {
   #lookedAt: Instant | undefined
   #timer: Timer | undefined
 
-  constructor(parts: MailboxParts, box: Box, reader: Reader, events: OpeningEvents) {
+  constructor(parts: MailboxParts, box: Box, reader: Reader, outage: Outage, events: OpeningEvents) {
     this.#parts = parts
     this.#goingOn = parts.peer.goingOn
     this.#box = box
     this.#reader = reader
+    this.#outage = outage
     this.#events = events
     parts.peer.connection.listen({
       status: () => this.look(),
@@ -99,6 +102,7 @@ export class Opening implements VisitStart {
     const since = this.#now
     const trustedFrom = since + (hasSlept ? answerWithin : 0)
     this.#goingOn.begin()
+    this.#outage.begin()
     this.#reader.visit = new VisitRecord()
     this.#box.listed = null
     this.#linked = []
@@ -163,6 +167,7 @@ export class Opening implements VisitStart {
       start.read.view = ''
       // Signaling gets its time again, or the page would pass for offline before its new socket is open.
       start.since = this.#now
+      this.#outage.begin()
     }
     this.#lookLater()
     const surroundings = this.#parts.surroundings()
@@ -188,7 +193,8 @@ export class Opening implements VisitStart {
     start.answeredAt = answer ? (start.answeredAt ?? now) : null
     this.#triesSince ??= start.answeredAt
     const hasWaited = shown.length > 0 && shown.every((peerId) => this.#silent.includes(peerId))
-    const isLate = hasWaited || now >= (start.answeredAt ?? since) + answerWithin
+    const isLate =
+      hasWaited || (start.answeredAt === null ? this.#outage.look().isSilent : now >= start.answeredAt + answerWithin)
     const hasAll = answer === 'server' && view !== '' && shown.every((peerId) => this.#linked.includes(peerId))
     return {
       ...{ now, since, isLate, isUnsure, hasAll },

@@ -1,33 +1,66 @@
-/** Says why a visit cannot reach its box or its room, as long as no request has failed (X8). */
+/** Decides whether a page is offline: for the start of a visit (X2), for its witness (X10), and for the person (X8). */
 import { ComityError } from '../client/errors.js'
 import type { MailboxParts } from '../client/page/mailbox.js'
+import { answerWithin } from '../client/page/waiting/rules.js'
 import { MailboxError } from './error.js'
+import type { Reader } from './reader.js'
 
-/** Signaling gets this long after the worker's start to answer, ms: as long as a visit waits for it. */
-const answerWithin = 3_000
+/** What a page knows of its line to signaling. */
+export interface Line {
+  /** The browser knows that it has no network. */
+  readonly isOffline: boolean
+  /** It has just said so. A socket and links can look open for seconds, and those that answer later are on this computer. */
+  readonly isDoubtful: boolean
+  readonly isAnswered: boolean
+  /** Signaling does not answer, and has had its time. */
+  readonly isSilent: boolean
+  /** When `isAnswered` has last changed, ms of monotonic time. */
+  readonly changedAt: number
+}
 
 export class Outage {
   readonly #parts: MailboxParts
-  /** When this visit's worker was first seen to run, ms of monotonic time. */
-  #since: number | null = null
-  #hasAnswered = false
+  readonly #reader: Reader
+  readonly #isOffline: () => boolean
+  /** The times are ms of monotonic time. From this one on, signaling has had its time. Null until the visit's worker runs. */
+  #lateAt: number | null = null
+  #doubtsUntil = 0
+  #changedAt = 0
+  #wasOnline = false
+  #wasAnswered = false
 
-  constructor(parts: MailboxParts) {
+  /** `isOffline`: whether the browser knows that it has no network. */
+  constructor(parts: MailboxParts, reader: Reader, isOffline: () => boolean) {
     this.#parts = parts
+    this.#reader = reader
+    this.#isOffline = isOffline
   }
 
-  /** A visit begins. */
+  /** Signaling gets its time again. After a sleep the old socket looks open, and a new one has yet to be dialed. */
   begin(): void {
-    this.#since = null
-    this.#hasAnswered = false
+    this.#lateAt = null
   }
 
-  /** Set if signaling has ceased to answer, or has had its time. */
+  look(): Line {
+    const [{ answer, hasIdentity }, now, isOffline] = [this.#parts.surroundings(), this.#now, this.#isOffline()]
+    const hasGone = isOffline && this.#wasOnline
+    this.#wasOnline = !isOffline
+    if (hasGone) this.#doubtsUntil = now + answerWithin
+    const isDoubtful = isOffline && now < this.#doubtsUntil
+    const isAnswered = Boolean(answer) && !isDoubtful
+    if (isAnswered !== this.#wasAnswered) this.#changedAt = now
+    this.#wasAnswered = isAnswered
+    if (isAnswered && !this.#parts.peer.connection.keepsCalls) this.#lateAt = now
+    else if (hasIdentity) this.#lateAt ??= now + answerWithin
+    const isKnown = isDoubtful || (isOffline && Boolean(this.#reader.error))
+    if (hasGone) this.#parts.links()?.kick(true)
+    const isSilent = !isAnswered && (isKnown || this.#isLate)
+    return { isOffline, isDoubtful, isAnswered, isSilent, changedAt: this.#changedAt }
+  }
+
+  /** Why the box cannot be reached, as long as no request has failed. */
   get offline(): ComityError | undefined {
-    const { answer } = this.#parts.surroundings()
-    const isLate = this.#isLate
-    this.#hasAnswered ||= Boolean(answer)
-    if (answer || !this.#parts.peer.hasSignaling || !(this.#hasAnswered || isLate)) return undefined
+    if (!this.look().isSilent || !this.#parts.peer.hasSignaling) return undefined
     return new MailboxError('unreachable', 'this page is offline, or no signaling server answers')
   }
 
@@ -39,8 +72,10 @@ export class Outage {
   }
 
   get #isLate(): boolean {
-    const now = this.#parts.peer.connection.clock.now().monotonic
-    if (this.#parts.surroundings().hasIdentity) this.#since ??= now
-    return now >= (this.#since ?? now) + answerWithin
+    return this.#lateAt !== null && this.#now >= this.#lateAt
+  }
+
+  get #now(): number {
+    return this.#parts.peer.connection.clock.now().monotonic
   }
 }

@@ -51,6 +51,8 @@ export class PageMailbox implements OpenMailbox {
   #retryAt = 0
   #failures = 0
   #isRunning = false
+  /** The sender's step is under way, which can take minutes. */
+  #isUploading = false
   #isWoken = false
   #wantsRead = false
   #visits = 0
@@ -72,13 +74,14 @@ export class PageMailbox implements OpenMailbox {
     this.#reader = new Reader(parts, this.#box, this.#documents, this.#wake)
     this.#sender = new Sender(parts, this.#box, this.#reader, this.#documents, this.#wake)
     this.#handOver = new HandOver(peer, this.#box, this.#reader, this.#documents)
-    this.start = new Opening(parts, this.#box, this.#reader, {
+    // Without a witness, only signaling's own silence counts.
+    this.#outage = new Outage(parts, this.#reader, () => this.settings.witness && Boolean(ground.isOffline?.()))
+    this.start = new Opening(parts, this.#box, this.#reader, this.#outage, {
       handsOver: () => this.#handOver.begin(),
       hasWitness: this.settings.witness,
       isCutOff: () => Boolean(this.#witness?.isCutOff),
       begun: (hasSlept) => {
         this.#visits += 1
-        this.#outage.begin()
         this.#retryAt = this.#failures = 0
         this.#sender.changed()
         this.#witness?.begun(hasSlept)
@@ -91,14 +94,12 @@ export class PageMailbox implements OpenMailbox {
         this.#wake()
       },
     })
-    if (this.settings.witness)
-      this.#witness = new Witness(parts, this.start, this.#reader, () => !!ground.isOffline?.())
+    if (this.settings.witness) this.#witness = new Witness(parts, this.start, this.#box, this.#reader, this.#outage)
     peer.documents.mailbox = {
       all: () => this.#documents.all().map(([name, updates]) => ({ name, updates })),
       add: (name, updates) => this.#documents.takeOwn(name, updates),
       read: () => this.#catchUp.forExport().then(() => this.#documents.tidy().catch(() => {})),
     }
-    this.#outage = new Outage(parts)
     this.#catchUp = new CatchUp(parts, this.#reader, this.#outage, {
       hasRoom: () => this.start.hasRoom,
       taken: () => this.#box.lost && this.#sender.changed(),
@@ -121,6 +122,10 @@ export class PageMailbox implements OpenMailbox {
     const hasFounded =
       this.#visits === 1 && !variables.hadRoom && !this.#box.listed && connection.status?.role === 'leader'
     return !this.#isUnused && !hasFounded && (this.#reader.visit.stage !== 'applied' || Boolean(this.#reader.refusal))
+  }
+
+  get mayDraft(): boolean {
+    return Boolean(this.#witness?.mayDraft)
   }
 
   get isBusy(): boolean {
@@ -192,6 +197,8 @@ export class PageMailbox implements OpenMailbox {
     this.#isWoken = true
     this.#count()
     this.saving.look()
+    // That call fails only if the room has ended.
+    if (this.#isUploading) void this.#endVisit().catch(() => {})
     if (this.#isRunning) return
     this.#isRunning = true
     void Promise.resolve().then(() => this.#run())
@@ -222,7 +229,6 @@ export class PageMailbox implements OpenMailbox {
 
   /** Resolves with the time of the next step. */
   async #step(): Promise<number> {
-    const { connection } = this.#parts.peer
     const [reader, { visit }] = [this.#reader, this.#reader]
     if (this.#isJoining) reader.showDocuments()
     else if (this.#isUnused) await this.#handOver.step()
@@ -241,13 +247,24 @@ export class PageMailbox implements OpenMailbox {
       if (this.#box.lost) this.#sender.changed()
       return 0
     }
-    if (visit.stage === 'taken' && connection.status?.phase === 'ready')
-      if (await connection.call({ type: 'mail.mark', consistency: 'local' })) visit.stage = 'applied'
+    await this.#endVisit()
     await this.#documents.tidy()
     this.#documents.check()
-    const at = await this.#sender.step()
+    this.#isUploading = true
+    const at = await this.#sender.step().finally(() => {
+      this.#isUploading = false
+    })
     if (!this.#sender.error) this.#failures = 0
     return at
+  }
+
+  /** The page's calls wait until the room has what the visit has read. So these steps wait for no upload (X10). */
+  async #endVisit(): Promise<void> {
+    const [{ connection }, { visit }] = [this.#parts.peer, this.#reader]
+    if (connection.status?.phase !== 'ready' || this.#witness?.isCutOff) return
+    if (visit.stage === 'listed') await this.#reader.take()
+    if (visit.stage === 'taken' && (await connection.call({ type: 'mail.mark', consistency: 'local' })))
+      visit.stage = 'applied'
   }
 
   /** X7: the host has met another history, and makes no claim until it has the box's letters. */

@@ -4,17 +4,22 @@
  */
 import type { MailboxParts } from '../client/page/mailbox.js'
 import type { VisitStart } from '../client/page/waiting/going-on.js'
-import { answerWithin, failingFor, type WitnessFacts, witnessRules } from '../client/page/waiting/rules.js'
+import { awaitsElection, failingFor, type WitnessFacts, witnessRules } from '../client/page/waiting/rules.js'
 import { knowsKeeper } from '../client/page/waiting/waiting.js'
 import type { MemberRecord } from '../contract/messages.js'
 import { elapsedAtMost, type Instant, type Timer } from '../shared/instant.js'
+import type { Box } from './box.js'
+import { BoxCheck } from './box-check.js'
 import { DraftGate, ownFork } from './draft-gate.js'
+import type { Outage } from './outage.js'
 import type { Reader } from './reader.js'
 
 /** Time between two looks that no event causes, ms. No event tells that signaling has fallen silent, and at the start a person waits. */
 const lookEvery = { inVisit: 100, later: 500 } as const
-/** A page that votes alone pings signaling this often, ms. So it knows of an outage before a visitor goes on without it. */
+/** A page that votes alone pings signaling this often, ms. So it knows of an outage before a visitor takes over its locks. */
 const pingEvery = 2_000
+/** A page that is cut off looks this often for a dial that is stuck, ms. The dial's own time decides when it is replaced. */
+const redialEvery = 400
 /** A refused fork is tried again after this share of the wait so far, since each try sends probes; and within these ms. */
 const retry = { share: 0.1, least: 100, most: 5_000 } as const
 
@@ -25,15 +30,15 @@ export class Witness {
   readonly #parts: MailboxParts
   readonly #start: VisitStart
   readonly #reader: Reader
-  readonly #isOffline: () => boolean
+  readonly #box: Box
+  readonly #outage: Outage
+  readonly #check: BoxCheck
   readonly #gate: DraftGate
   #state: WitnessFacts['state'] = 'sure'
   #group: { state: 'asked' | 'answered' } | undefined
   /** The history in which the page was cut off. */
   #history: string | undefined
-  /** The times are ms of monotonic time. Signaling counts as silent from this one on, unless it answers. */
-  #silentAt: number | null = null
-  #doubtsUntil = 0
+  /** The times are ms of monotonic time. */
   #lostAt = never
   #triedSince = never
   #retryAt = 0
@@ -41,7 +46,6 @@ export class Witness {
   #wasReady = false
   /** The room has been ready while signaling answered. */
   #wasReadyOnline = false
-  #wasOnline = false
   /** The host has yet to begin the visit after signaling's return. */
   #awaitsVisit = false
   /** The host has yet to say whether the page's last pause was a sleep. */
@@ -51,18 +55,25 @@ export class Witness {
   #lookedAt: Instant | undefined
   #timer: Timer | undefined
 
-  /** `isOffline`: whether the browser knows that it has no network. */
-  constructor(parts: MailboxParts, start: VisitStart, reader: Reader, isOffline: () => boolean) {
+  constructor(parts: MailboxParts, start: VisitStart, box: Box, reader: Reader, outage: Outage) {
     const { peer } = parts
     this.#parts = parts
     this.#start = start
     this.#reader = reader
-    this.#isOffline = isOffline
+    this.#box = box
+    this.#outage = outage
+    this.#check = new BoxCheck(parts, box, reader, {
+      look: this.look,
+      isWaiting: () => this.#gate.isWaiting,
+      found: () => this.#state === 'sure' && this.#enter('returning'),
+    })
     this.#gate = new DraftGate(peer, {
       look: this.look,
       isCutOff: () => this.#state === 'cut-off',
+      check: () => this.#checkBox(),
     })
-    peer.connection.listen({ status: this.look, members: this.look, ended: this.look })
+    const lookInDoubt = (): unknown => this.isCutOff && this.look()
+    peer.connection.listen({ status: this.look, members: this.look, ended: this.look, clocks: lookInDoubt })
   }
 
   /** True while the page's history is a draft, of which no copy may go out. */
@@ -70,9 +81,13 @@ export class Witness {
     return this.#state === 'cut-off'
   }
 
+  /** As in `OpenMailbox`. */
+  get mayDraft(): boolean {
+    return !knowsKeeper(this.#parts.surroundings()) && (this.#start.hasRoom || this.#mayFound)
+  }
+
   /** A visit has begun: with a new host, after a sleep, or after signaling's return. */
   begun(hasSlept?: boolean): void {
-    this.#silentAt = null
     this.#lookLater()
     // The server's list is as new as its answer.
     if (hasSlept && this.#awaitsVisit) this.#start.answered()
@@ -102,31 +117,36 @@ export class Witness {
       else if (step === 'visit') this.#enter('returning')
       else if (step === 'ask-group') this.#askGroup()
       else if (step === 'ask-host') this.#askHost()
-      else if (step === 'ping') this.#ping()
+      else if (step === 'ping' || step === 'probe') this.#ping(step === 'probe')
       else this.#fork(step)
       facts = this.#facts()
     }
     // A page that has just started may be cut off, and not know it yet.
     const mayBeCutOff = this.isCutOff || !(facts.isAnswered || facts.hasCompany || facts.knowsKeeper)
     const usual = this.#isWaking ? 'waking' : 'open'
-    this.#gate.show(this.#state === 'returning' ? 'shut' : mayBeCutOff ? 'draft' : usual)
+    if (facts.isVisit || this.#state === 'returning') this.#check.visiting()
+    const isChecking = this.#check.isRunning && this.#state === 'sure'
+    this.#gate.show(this.#state === 'returning' ? 'shut' : mayBeCutOff ? 'draft' : usual, isChecking)
+  }
+
+  /** Another page may have gone on without a sole voter, which no missing majority would tell it. */
+  #checkBox(): void {
+    const found = this.#parts.surroundings()
+    const votesAlone = !this.#abroad.some(({ role }) => role === 'voter')
+    if (this.#state === 'sure' && votesAlone && found.answer && !knowsKeeper(found)) this.#check.begin()
   }
 
   #facts(): WitnessFacts {
     const { peer } = this.#parts
-    const { connection, joining } = peer
+    const [{ connection }, outage] = [peer, this.#outage]
     const [{ status }, found, now] = [connection, this.#parts.surroundings(), this.#now]
     const { error, visit } = this.#reader
     const before = this.#lookedAt
     this.#lookedAt = connection.clock.now()
-    const isDoubtful = this.#isNewlyOffline()
+    const { isDoubtful, isAnswered, isSilent, isOffline, changedAt } = outage.look()
     const company = isDoubtful ? [] : this.#abroad.filter(({ connected }) => connected)
     const isReady = status?.phase === 'ready'
-    const isAnswered = !isDoubtful && Boolean(found.answer)
     if (isAnswered) this.#group = undefined
-    // After a sleep the old socket looks open, and a new one gets its time too.
-    if (isAnswered && !connection.keepsCalls) this.#silentAt = now
-    else if (found.hasIdentity) this.#silentAt ??= now + answerWithin
     if (status?.phase !== 'no-quorum') this.#lostAt = never
     else if (this.#lostAt === never) this.#lostAt = this.#pingAt = now
     if (isReady) this.#triedSince = never
@@ -136,13 +156,14 @@ export class Witness {
     const isUnseenTab = ({ peerId, link }: MemberRecord): boolean =>
       link === 'broadcast' && !found.shown.includes(peerId)
     const hasCalls = connection.isWanted || connection.predictions.isWaiting || this.#gate.wantsDraft
-    const isKnown = isDoubtful || (this.#isOffline() && Boolean(error))
+    const needsDisk = peer.isIdle || (!connection.isVisible && connection.predictions.isWaiting)
     return {
       ...{ now, isReady, isAnswered, state: this.#state, lostAt: this.#lostAt },
       ...{ retryAt: this.#retryAt, pingAt: this.#pingAt, hasRoom: this.#start.hasRoom },
       pausedFor: before && !this.#isWaking ? elapsedAtMost(before, this.#lookedAt) : 0,
       knowsKeeper: knowsKeeper(found),
-      isSilent: !isAnswered && (isKnown || now >= (this.#silentAt ?? never)),
+      ...{ isSilent, isOffline, changedAt, isAsking: Boolean(found.isAsking) },
+      hearsMajority: !isDoubtful && this.#hearsMajority,
       isUnsure: Boolean(found.isUnsure),
       isVisit: connection.keepsCalls,
       hasRead: !this.#awaitsVisit && (visit.stage === 'applied' || Boolean(error)),
@@ -154,19 +175,13 @@ export class Witness {
       hasForked: status?.history !== this.#history || now < this.#retryAt,
       isActive: !peer.isIdle && (connection.isVisible || connection.isWaiting),
       wantsDraft: hasCalls || (!this.#wasReady && !peer.isIdle),
-      mayFound: joining.create && Boolean(error),
+      mayFound: this.#mayFound,
+      keepsLease: this.isCutOff && !needsDisk && this.#gate.keepsLease,
     }
   }
 
-  /** A socket and links can look open for seconds after the network has gone. Those that answer later are on this computer. */
-  #isNewlyOffline(): boolean {
-    const isOffline = this.#isOffline()
-    if (isOffline && this.#wasOnline) {
-      this.#doubtsUntil = this.#now + answerWithin
-      this.#ping()
-    }
-    this.#wasOnline = !isOffline
-    return isOffline && this.#now < this.#doubtsUntil
+  get #mayFound(): boolean {
+    return this.#parts.peer.joining.create && (this.#box.listed === null || Boolean(this.#reader.error))
   }
 
   #enter(state: WitnessFacts['state']): void {
@@ -204,12 +219,13 @@ export class Witness {
       this.look()
     }
     this.#isWaking = true
+    this.#check.paused()
     ask().then(ask).then(answered, answered)
   }
 
-  #ping(): void {
-    this.#pingAt = this.#now + pingEvery
-    this.#parts.links()?.kick(true)
+  #ping(isDoubtful: boolean): void {
+    this.#pingAt = this.#now + (this.isCutOff ? redialEvery : pingEvery)
+    this.#parts.links()?.kick(isDoubtful)
   }
 
   #fork(step: 'fork' | 'found'): void {
@@ -228,7 +244,8 @@ export class Witness {
   /** A draft sends no probes. A page that turns out to be cut off during its probes may need no draft. */
   async #forkLog(): Promise<void> {
     const { peer, links } = this.#parts
-    if (!this.isCutOff && ((await links()?.reasonAgainstFork()) || (await this.#followsBox()) || this.isCutOff)) return
+    const isNeedless = (): boolean => this.isCutOff || awaitsElection(this.#facts())
+    if (!this.isCutOff && ((await links()?.reasonAgainstFork()) || (await this.#followsBox()) || isNeedless())) return
     await peer.connection.call(ownFork)
   }
 
@@ -251,6 +268,14 @@ export class Witness {
       this.#timer = undefined
       this.look()
     })
+  }
+
+  get #hearsMajority(): boolean {
+    const { connection, members } = this.#parts.peer
+    const { phase, missing = [] } = connection.status ?? {}
+    const heard = this.#abroad.filter(({ peerId, connected }) => connected && !missing.includes(peerId))
+    const voters = members.filter(({ role }) => role === 'voter')
+    return phase === 'no-quorum' && heard.length > 0 && 2 * missing.length < voters.length
   }
 
   /** The members in other browsers. */

@@ -119,6 +119,11 @@ export class Request<K extends Command['type']> {
     return this.#phase === 'granted' || this.#phase === 'held'
   }
 
+  /** Its command, once a host has it. */
+  get sent(): Command | AboutCommand | false {
+    return this.#isSent && this.#options.command
+  }
+
   /** True if it holds what keeps other pages out. A party and the turn of an update do not. */
   get isExcluding(): boolean {
     return this.isHolding && this.#options.command.type !== 'barrier.join' && this.scope.kind !== 'steps'

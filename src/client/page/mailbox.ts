@@ -45,6 +45,8 @@ export interface OpenMailbox {
   readonly start: VisitStart
   /** True until the room has what the box had at the start of this visit. */
   readonly mayLackWork: boolean
+  /** True if the room would open as a draft while signaling does not answer (X10). */
+  readonly mayDraft: boolean
   /** For `comity/testing`: true while a step is under way or planned, unless the storage fails. */
   readonly isBusy: boolean
   /** Resolves with true if the box has a copy, so that the room must not be founded. Never rejects. */

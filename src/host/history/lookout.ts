@@ -18,7 +18,7 @@ export interface Look {
   /** The peers that were linked before the sleep. Their messages may have waited in a buffer. */
   readonly stale: readonly PeerId[]
   /** The strangers from before the sleep. Their claims may be old, and their history may have ended for this one. */
-  readonly strangers: readonly PeerId[]
+  strangers: readonly PeerId[]
   /** The peers that have shown in this look that they are there. */
   readonly met: Set<PeerId>
 }
@@ -65,6 +65,11 @@ export abstract class Lookout {
   /** This peer has moved to a fork. A further attempt before its leader is heard would make the others stand by. */
   wentOver(): void {
     this.#electingUntil = this.context.now.monotonic + electWithin
+  }
+
+  /** This look follows no sleep, so no claim has waited in a buffer. */
+  trustStrangers(): void {
+    if (this.look) this.look.strangers = []
   }
 
   /** True if the claims of that stranger do not count yet. */

@@ -54,6 +54,7 @@ export class HistoryMerge {
   readonly #actions: HistoryMergeActions
   #quorumSeenAt: Instant
   #toldAt: Instant | null = null
+  #ledTerm = 0
   /** The leader has confirmed that index for this history, and this peer has not applied it yet. */
   #confirmed: { readonly lineage: Lineage; readonly index: number } | null = null
   /**
@@ -89,6 +90,7 @@ export class HistoryMerge {
   tick(): void {
     const { raft, peers, now } = this.#context
     if (raft.hasQuorum) this.#quorumSeenAt = now
+    if (raft.role === 'leader') this.#ledTerm = raft.term
     if (peers.strangers().length === 0 || this.#isLooking) return
     if (this.#toldAt && elapsedAtMost(this.#toldAt, now) < tellEvery) return
     if (!raft.hasQuorum && !this.#isAlone) return
@@ -143,7 +145,12 @@ export class HistoryMerge {
     const sinceLook = now.monotonic - (lookout?.lookedAt ?? 0)
     const isReturning = reopens && lookout && (lookout.isLooking || (sinceLook >= 0 && sinceLook < holdsOutFor))
     if (hasQuorum) this.#end(own, other)
-    else if (mail?.witness && isContinuedBy(this.#context, mine, other) && this.#actions.joinFork?.(lineage)) return
+    else if (
+      mail?.witness &&
+      isContinuedBy(this.#context, mine, other, this.#ledTerm) &&
+      this.#actions.joinFork?.(lineage)
+    )
+      return
     else if (isReturning && mail?.witness !== 'returning' && isAhead(worked, other)) lookout.judged?.(peerId, false)
     else this.#leave(own, other)
   }

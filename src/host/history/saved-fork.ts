@@ -34,7 +34,7 @@ export function forkSaved(
  * `isGone`: whether that peer's session ends. `tokenFloor`: the highest token that the replaced log may have granted.
  */
 export function forkState(
-  { raft, self, now, abilities }: HostContext,
+  { raft, self, now, abilities, mail }: HostContext,
   ended: Pick<EndedStore, 'lineage' | 'ties'> & { readonly data: Uint8Array },
   records: MergeRecords | undefined,
   randomText: () => string,
@@ -60,8 +60,10 @@ export function forkState(
   const epoch = ended.lineage.epoch + 1
   const seconds = Math.max(Math.floor(baseAt(now.wall) / tokensPerSecond), Math.ceil(tokenFloor / tokensPerSecond))
   const instructions: Instruction[] = [{ type: 'fork', epoch, forkId, seconds, members: 1 }]
-  for (const { peerId, incarnation } of sessions.values())
-    if (isGone(peerId)) instructions.push({ type: 'close', peerId, incarnation })
+  for (const session of sessions.values()) {
+    const { peerId, incarnation } = session
+    if (isGone(peerId) && !mail?.spares(machine, session)) instructions.push({ type: 'close', peerId, incarnation })
+  }
   raft.propose(time, instructions.map(encodeInstruction))
   // The carry finds nothing to do and drops the saved store, but the next merge needs its ties.
   keepTies(new Set(ended.ties), records)

@@ -7,6 +7,8 @@ import type { Tie, UnmergedRecord } from '../../contract/merges.js'
 import type { Reply } from '../../contract/messages.js'
 import { decodeInstruction, encodeInstruction } from '../../machine/instruction.js'
 import { decodeMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
+import { isHolding } from '../../machine/session/view.js'
+import type { Session } from '../../machine/state.js'
 import { lastChange } from '../../machine/store/origins.js'
 import type { Entry, EntryId } from '../../raft/entry.js'
 import { quorumValue } from '../../raft/quorum.js'
@@ -31,7 +33,7 @@ import type { HostParts } from '../parts.js'
 import { sameLineage } from '../wire/frame.js'
 import type { Stranger } from '../wire/peers.js'
 import { fitsInto } from './fit.js'
-import { Meeting } from './meeting.js'
+import { goneOnAfter, Meeting } from './meeting.js'
 import { contains, covers, descends, isBehind, lacksVotes, lacksWork } from './order.js'
 import { tokenRaise } from './tokens.js'
 
@@ -39,8 +41,6 @@ import { tokenRaise } from './tokens.js'
 const rivalWithin = 5_000
 /** An entry that ends this history or raises its tokens is proposed again after this long, ms: as often as claims are repeated. */
 const proposeEvery = 1_000
-/** Pages with a witness may have gone on after a silence of this length, ms: three turns of an idle host. */
-const goneOnAfter = 3_000
 
 /** Stored in mailboxes, as CBOR. */
 export interface Letter {
@@ -105,6 +105,7 @@ export class Mail {
   /** As in the last `mail.take`. */
   #order: readonly string[] = []
   #isOnline = false
+  #shown: readonly string[] = []
   /** By id, the histories of the taken letters that are still in the box. */
   readonly #writers = new Map<string, Lineage>()
   /** The earliest time of the next entry that ends this history or raises its tokens, ms of the monotonic clock. */
@@ -132,6 +133,12 @@ export class Mail {
   /** A history invites no other until the box has shown that it lacks no saved work. */
   mayClaim(stranger: Stranger): boolean {
     return this.meeting.isChecked(stranger) && !this.#superior
+  }
+
+  /** X9: whether a fork of that machine leaves this session to its lease. Its page may still read `held`. */
+  spares(machine: MachineState, { id, peerId, browserId }: Session): unknown {
+    const isShown = this.#shown.includes(peerId) && browserId !== this.#parts.context.self.browserId
+    return this.witness && isShown && isHolding(machine, id)
   }
 
   answer(call: MailCall): MailAnswers[MailCall['type']] {
@@ -197,6 +204,7 @@ export class Mail {
     }
     if (state !== 'returning' || wasLooking) return false
     lookout?.begin()
+    lookout?.trustStrangers()
     return Boolean(lookout?.isLooking)
   }
 
@@ -278,12 +286,13 @@ export class Mail {
     return partsAt(mine, other, this.#parts.context.raft)
   }
 
-  #take({ letters, isAlone, isOnline, order }: Extract<MailCall, { type: 'mail.take' }>): string[] {
+  #take({ letters, isAlone, isOnline, order, shown = [] }: Extract<MailCall, { type: 'mail.take' }>): string[] {
     const { raft, lookout } = this.#parts.context
     for (const [id, machine] of this.#taken) this.#isCovered(id, machine)
     const unread = letters.flatMap(([id, bytes]) => (this.#read(id, bytes) ? [] : id))
     this.#order = order
     this.#isOnline = isOnline
+    this.#shown = shown
     for (const id of this.#writers.keys()) if (!order.includes(id)) this.#writers.delete(id)
     this.#heads.sort((one, other) => this.#placeOf(one) - this.#placeOf(other))
     // This peer has gone on while its mailbox did not answer. A carry would list the counters of the better history.

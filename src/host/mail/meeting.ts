@@ -10,6 +10,8 @@ import { hasCommands } from './order.js'
 
 /** A claim waits this long for the page's read, and a copy for the end of a merge, ms: as long as a download may stall. */
 const readWithin = 15_000
+/** Pages with a witness may have gone on after a silence of this length, ms: three turns of an idle host. */
+export const goneOnAfter = 3_000
 
 export class Meeting {
   readonly #context: HostContext
@@ -29,8 +31,10 @@ export class Meeting {
   /** True while a stranger may win by a claim from before this history's last copy. No copy counts as saved then. */
   get isOpen(): boolean {
     const { peers, now } = this.#context
-    for (const one of peers.strangers()) if (!this.#metAt.has(one)) this.#metAt.set(one, now.monotonic)
-    return peers.strangers().some((one) => now.monotonic < (this.#metAt.get(one) ?? 0) + readWithin)
+    // A page that was silent for so long reads the box again when it returns.
+    const strangers = peers.strangers(now.monotonic - goneOnAfter)
+    for (const one of strangers) if (!this.#metAt.has(one)) this.#metAt.set(one, now.monotonic)
+    return strangers.some((one) => now.monotonic < (this.#metAt.get(one) ?? 0) + readWithin)
   }
 
   /** Whether the page has tried to read the box since that stranger came. If not, it is asked to. */

@@ -334,10 +334,11 @@ export class Peers {
     return [...peers.values()]
   }
 
-  /** All peers of other histories that have sent a greeting. */
-  strangers(): readonly Stranger[] {
+  /** All peers of other histories that have sent a greeting, and a frame since that time of the monotonic clock. */
+  strangers(heardSince = Number.NEGATIVE_INFINITY): readonly Stranger[] {
     const strangers = new Map<PeerId, Stranger>()
-    for (const { stranger } of this.#connections) if (stranger) strangers.set(stranger.peerId, stranger)
+    for (const { stranger, heardAt } of this.#connections)
+      if (stranger && heardAt >= heardSince) strangers.set(stranger.peerId, stranger)
     return [...strangers.values()]
   }
 

@@ -61,7 +61,7 @@ export interface ConnectionListener {
 
 type AnyRequest = Pick<
   Request<never>,
-  'isHolding' | 'isExcluding' | 'amend' | 'handleEvent' | 'lose' | 'ended' | 'restarted' | 'detached'
+  'isHolding' | 'isExcluding' | 'sent' | 'amend' | 'handleEvent' | 'lose' | 'ended' | 'restarted' | 'detached'
 >
 
 /** What a page held at one moment. It has lost some of that if it has another host now, or more losses (S16). */
@@ -149,12 +149,17 @@ export class RoomConnection {
     return this.#port !== null
   }
 
+  /** The requests that wait or hold. */
+  get requests(): AnyRequest[] {
+    return [...this.#requests.values()]
+  }
+
   /**
    * True if this page holds anything that a new session would not have: a lock, permits, or a
    * party.
    */
   get isHolding(): boolean {
-    return [...this.#requests.values()].some(({ isHolding }) => isHolding)
+    return this.requests.some(({ isHolding }) => isHolding)
   }
 
   /** True if the page needs the room: for a call, a request, or to be certain of what it holds. */
@@ -206,7 +211,7 @@ export class RoomConnection {
     this.calls.resume('host')
     // After those calls, so that the host can name the repeated writes that its first views contain (S17).
     this.watches.showSoon()
-    for (const request of [...this.#requests.values()]) request.restarted()
+    for (const request of this.requests) request.restarted()
   }
 
   /**
@@ -226,7 +231,7 @@ export class RoomConnection {
       code: 'outcome-unknown',
       message: `${why} before the answer came: the call may or may not take effect`,
     }
-    for (const request of [...this.#requests.values()]) request.detached(errorOf(failure))
+    for (const request of this.requests) request.detached(errorOf(failure))
     if (reason === 'reset') this.#dropTraces()
     const waiting = [...this.#waiting.values()]
     this.#waiting.clear()
@@ -236,7 +241,7 @@ export class RoomConnection {
 
   /** Everything that is held is lost now, because other peers may be told that it is free (M1). */
   loseHolds(reason: 'left' | 'reset' = 'left'): void {
-    for (const request of [...this.#requests.values()]) request.lose(reason)
+    for (const request of this.requests) request.lose(reason)
   }
 
   /** Ends the connection. All waiting and later calls reject with the error. */
@@ -247,7 +252,7 @@ export class RoomConnection {
     this.#port = null
     this.leaseClock.reset()
     this.declarations.detach()
-    for (const request of [...this.#requests.values()]) {
+    for (const request of this.requests) {
       request.lose('left')
       request.ended(error)
     }
@@ -302,7 +307,7 @@ export class RoomConnection {
 
   /** Undefined if the page holds nothing that keeps other pages out. */
   get holds(): Holds | undefined {
-    const isExcluding = [...this.#requests.values()].some((request) => request.isExcluding)
+    const isExcluding = this.requests.some((request) => request.isExcluding)
     return isExcluding ? { port: this.#port, losses: this.#losses } : undefined
   }
 

@@ -130,6 +130,8 @@ function passes({ isBehind, isReadTrusted, now, since }: VisitFacts): boolean {
 
 /** A group that has worked without the server drafts after this long without a majority, ms. A merge would need new links. */
 const groupWaits = 15_000
+/** A page replaces its silent dials for this long after it has lost signaling, ms: the default lease. */
+const dialsOftenFor = 10_000
 /** The network hears of a lost majority this much later than these rules do, ms. It probes only the members that it doubts. */
 const doubtedAfter = 100
 
@@ -152,6 +154,14 @@ export interface WitnessFacts {
   readonly hasRead: boolean
   /** Since when the room has no quorum. Infinite while it has one. */
   readonly lostAt: number
+  /** The room has no quorum, although this page hears a majority of the voters. */
+  readonly hearsMajority: boolean
+  /** When signaling's answers have last begun or ceased. */
+  readonly changedAt: number
+  /** A dial or a ping waits for its answer. */
+  readonly isAsking: boolean
+  /** The browser knows that it has no network. */
+  readonly isOffline: boolean
   /** A member in another browser is connected, and one of those votes. */
   readonly hasCompany: boolean
   readonly hasVoters: boolean
@@ -168,14 +178,26 @@ export interface WitnessFacts {
   /** A call waits that a draft can serve, or the page has never been ready. */
   readonly wantsDraft: boolean
   readonly hasRoom: boolean
-  /** The page has `create`, and has tried the box in vain. */
+  /** The page has `create`, and the box has not answered. */
   readonly mayFound: boolean
+  /** A merge would end a hold or a decision of this page, whose lease still runs. No write needs the disk at once. */
+  readonly keepsLease: boolean
   /** The earliest times of the next fork and the next ping. */
   readonly retryAt: number
   readonly pingAt: number
 }
 
-export type WitnessStep = 'be-sure' | 'cut-off' | 'visit' | 'ask-group' | 'ask-host' | 'fork' | 'found' | 'ping'
+/** `ping` gives signaling its routine time. `probe` gives it three round trips, and replaces a dial that is stuck. */
+export type WitnessStep =
+  | 'be-sure'
+  | 'cut-off'
+  | 'visit'
+  | 'ask-group'
+  | 'ask-host'
+  | 'fork'
+  | 'found'
+  | 'ping'
+  | 'probe'
 
 export const witnessRules: readonly Rule<WitnessFacts, WitnessStep>[] = [
   { name: 'keeper', when: (f) => f.knowsKeeper && f.state !== 'sure', step: 'be-sure' },
@@ -190,23 +212,41 @@ export const witnessRules: readonly Rule<WitnessFacts, WitnessStep>[] = [
   },
   { name: 'draft', when: (f) => mayDraft(f) && f.hasRoom, step: 'fork' },
   { name: 'new-draft', when: (f) => mayDraft(f) && f.mayFound, step: 'found' },
+  { name: 'line-may-be-back', when: (f) => f.state === 'cut-off' && isDialDue(f), step: 'probe' },
   { name: 'is-cut-off', when: (f) => f.state === 'cut-off', step: 'wait' },
   { name: 'no-server-again', when: (f) => f.state === 'returning' && !f.isAnswered, step: 'cut-off' },
   { name: 'has-returned', when: (f) => f.state === 'returning' && f.isReady && f.hasRead, step: 'be-sure' },
   { name: 'no-server', when: (f) => f.isSilent && isForsaken(f), step: 'cut-off' },
   { name: 'only-server-gone', when: (f) => f.isSilent && f.isReady && f.group === null, step: 'ask-group' },
   { name: 'at-rest', when: (f) => !f.isAnswered || !f.isActive, step: 'wait' },
-  { name: 'may-be-cut-off', when: (f) => (!f.hasVoters || f.lostAt <= f.now) && f.now >= f.pingAt, step: 'ping' },
+  { name: 'slow-line', when: awaitsElection, step: 'wait' },
+  { name: 'may-be-cut-off', when: (f) => (f.lostAt <= f.now || f.isOffline) && f.now >= f.pingAt, step: 'probe' },
+  { name: 'votes-alone', when: (f) => !f.hasVoters && f.now >= f.pingAt, step: 'ping' },
   { name: 'at-start', when: (f) => f.isVisit || f.isUnsure, step: 'wait' },
+  { name: 'others-may-be-back', when: (f) => f.now < f.changedAt + answerWithin, step: 'wait' },
   { name: 'majority-gone', when: (f) => f.now >= Math.max(f.retryAt, f.lostAt + doubtedAfter), step: 'fork' },
 ]
 
-function mayDraft({ state, isReady, needsOthers, wantsDraft, now, retryAt }: WitnessFacts): boolean {
-  return state === 'cut-off' && (!isReady || needsOthers) && wantsDraft && now >= retryAt
+function mayDraft(facts: WitnessFacts): boolean {
+  const { state, isReady, needsOthers, wantsDraft, keepsLease, now, retryAt } = facts
+  const isDue = state === 'cut-off' && (!isReady || needsOthers) && wantsDraft && now >= retryAt
+  return isDue && !keepsLease && !awaitsElection(facts)
+}
+
+/** Voters that hear each other elect a leader as soon as their time-outs fit the line (M5). */
+export function awaitsElection({ hearsMajority, lostAt, now }: WitnessFacts): boolean {
+  return hearsMajority && now < lostAt + groupWaits
+}
+
+/** A dial into a gap stays silent for seconds after the line is back. */
+function isDialDue({ isAsking, changedAt, pingAt, now }: WitnessFacts): boolean {
+  return isAsking && now < changedAt + dialsOftenFor && now >= pingAt
 }
 
 /** Whether a page without signaling has no majority with another browser either. */
-function isForsaken({ hasCompany, isReady, group, lostAt, now }: WitnessFacts): boolean {
+function isForsaken(facts: WitnessFacts): boolean {
+  const { hasCompany, isReady, group, lostAt, now } = facts
   if (isReady) return !hasCompany
+  if (awaitsElection(facts)) return false
   return group === 'answered' ? now >= lostAt + groupWaits : !hasCompany || lostAt <= now
 }

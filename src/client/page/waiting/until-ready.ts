@@ -46,10 +46,10 @@ export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dis
       else memberTimer = clock.after(memberWithin, lookForMember)
     }
     if (peer.ignoresDisk) memberTimer = clock.after(memberWithin, lookForMember)
-    const look = (error: ComityError, since: number): void => {
+    const look = (error: ComityError, since: number, isOffline: boolean): void => {
       timer?.cancel()
-      if (isStuck(peer, clock.now().monotonic - since)) reject(error)
-      else timer = clock.after(lookEvery, () => look(error, since))
+      if (!(isOffline && peer.mailbox?.mayDraft) && isStuck(peer, clock.now().monotonic - since)) reject(error)
+      else timer = clock.after(lookEvery, () => look(error, since, isOffline))
     }
     stop = peer.onfailure((failure: Failure) => {
       // `onWaiting` tells it. A relay or a later attempt may still complete the join.
@@ -63,7 +63,7 @@ export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dis
       else {
         survived.push(error)
         const isOffline = error instanceof SignalingError && error.reason === 'unreachable'
-        if (!isOffline || peer.partition !== 'continue') look(error, clock.now().monotonic)
+        if (!isOffline || peer.partition !== 'continue') look(error, clock.now().monotonic, isOffline)
       }
     })
   })
