@@ -1,4 +1,5 @@
 /** Pages built as a user would build them, and served as files: no development server on the way. */
+import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -8,7 +9,7 @@ import { simplePeerInEsbuild } from './simple-peer-bundle.js'
 import { root } from './tree.js'
 import { workerSourceInEsbuild } from './worker-bundle.js'
 
-/** Gives pages the build in that folder for `src/index.ts`, and for the entries `pairing` and `mailbox`. */
+/** Gives pages the build in that folder for `src/index.ts`, and for the entries `pairing`, `mailbox` and `yjs`. */
 function builtLibrary(dist: string): Plugin {
   return {
     name: 'built-library',
@@ -16,6 +17,9 @@ function builtLibrary(dist: string): Plugin {
       onResolve({ filter: /\/src\/index\.js$/ }, () => ({ path: join(dist, 'index.js') }))
       onResolve({ filter: /\/src\/pairing\/index\.js$/ }, () => ({ path: join(dist, 'pairing/index.js') }))
       onResolve({ filter: /\/src\/mailbox\/index\.js$/ }, () => ({ path: join(dist, 'mailbox/index.js') }))
+      // The first releases lack this entry, and the bench's page still has to be built for them.
+      const yjs = join(dist, 'yjs/index.js')
+      if (existsSync(yjs)) onResolve({ filter: /\/src\/yjs\/index\.js$/ }, () => ({ path: yjs }))
     },
   }
 }

@@ -15,6 +15,7 @@ import { createSignalingServer } from '../../src/signaling/index.js'
 import { readStateFile } from '../../src/signaling/rooms/state-file.js'
 import { type Body, readMessage, topicOf, writeMessage } from '../../src/signaling/transport/messages.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
+import { listRooms, remember } from '../../starter/common/src/rooms.js'
 
 const incarnation = { counter: 3, nonce: 'nonce' }
 
@@ -170,5 +171,23 @@ describe('as in release 0.9.0', () => {
     expect(set.mock.calls.map(([name, value]) => [name, Buffer.from(value).toString('base64')])).toEqual([
       ['comity:guests/answers/title', 'oWVhbm46M6JjYW5uAmNib2IF'],
     ])
+  })
+})
+
+describe('as in release 0.12.0', () => {
+  it("a starter's list of rooms has these keys and texts in localStorage", () => {
+    const stored = {
+      'stand-up/first': '{"secret":"first","title":"Monday","isOwn":true,"openedAt":1800000000000}',
+      'stand-up/second': '{"secret":"second","title":"","isOwn":false,"openedAt":1800000060000}',
+    }
+    const setItem = vi.fn()
+    vi.stubGlobal('localStorage', Object.assign(Object.create({ setItem }), stored))
+    onTestFinished(() => void vi.unstubAllGlobals())
+    expect(listRooms()).toEqual([
+      { secret: 'second', title: '', isOwn: false, openedAt: 1_800_000_060_000 },
+      { secret: 'first', title: 'Monday', isOwn: true, openedAt: 1_800_000_000_000 },
+    ])
+    for (const room of listRooms()) remember(room)
+    expect(Object.fromEntries(setItem.mock.calls)).toEqual(stored)
   })
 })

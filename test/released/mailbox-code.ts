@@ -16,10 +16,10 @@ export const todaysServers = { createServerObject, createSignalingServer, httpSt
 export type PageCode = typeof todaysPages
 export type ServerCode = typeof todaysServers
 
-/** For 0.11.0 and later. Rejects if git lacks the release's commit. */
-export function loadPageCode(release: Release): Promise<PageCode> {
+/** For 0.11.0 and later. `more` are further source files, with the exports `More`. Rejects if git lacks the release's commit. */
+export function loadPageCode<More = unknown>(release: Release, ...more: string[]): Promise<PageCode & More> {
   const entries = ['mailbox', 'reducer', 'testing', 'yjs'].map((name) => `src/${name}/index.ts`)
-  return importRelease(release, [...entries, 'src/client/secret.ts'])
+  return importRelease(release, [...entries, 'src/client/secret.ts', ...more])
 }
 
 /** The servers, and a page's client for their HTTP format. Otherwise as `loadPageCode`. */

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { Doc } from 'yjs'
 import { importRelease } from '../../bench/release.js'
@@ -9,9 +8,9 @@ import { idOf, keysOf, seal } from '../../src/mailbox/seal.js'
 import { World } from '../../src/simulation/doubles/world.js'
 import { ComityProvider } from '../../src/yjs/index.js'
 import { everyNth } from '../thorough.js'
-import { isDue, isInHistory, type Release, releasesFrom } from './builds.js'
+import { isBefore, isDue, isInHistory, type Release, releasesFrom } from './builds.js'
 import { loadPeerCode, MixedRoom, peerFiles, today } from './mixed-room.js'
-import { rules } from './stored-mailbox.js'
+import { photo, rules } from './stored-mailbox.js'
 
 const present = { ...today, ComityProvider, mailbox, observeMailbox }
 type Code = typeof present
@@ -121,6 +120,23 @@ describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))("pages o
     }
   })
 
+  for (const first of isBefore(release, '0.12.0') ? [] : ['older', 'newer'])
+    it(`[X11] send changes that rest on each other's, after the ${first} page has sent the base`, async () => {
+      const [one, other] = await codes(first)
+      const { enter, done, stage } = openRoom(`changes ${first}`)
+      const words = [...'abcd']
+      for (const [i, user] of ['ann', 'ben', 'cat', 'ann'].entries()) {
+        const page = await enter(i === 0 || i === 2 ? one : other, user, { changes: true })
+        if (i === 0) await done(page.room.store.set('photo', photo))
+        expect((await done(page.room.store.get('photo')))?.value).toEqual(photo)
+        await page.expectToHave(words.slice(0, i))
+        await page.add(words[i] as string)
+        page.kill()
+      }
+      const versions = [...stage.mailbox.boxes.values()].flatMap((box) => [...box.values()].map(([version]) => version))
+      expect([new Set(versions), versions.length > 1]).toEqual([new Set([2]), true])
+    })
+
   it.each(['older', 'newer'])(
     '[X4] are online together, with the %s page first, and leave all in the box',
     async (first) => {
@@ -141,12 +157,13 @@ describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))("pages o
 
   const partings = ['older', 'newer'].flatMap((first) => ['ann', 'ben'].map((absent) => [first, absent] as const))
   it.each(everyNth(partings, 2))(
-    '[X9][X10] settle in one room, if the %s page leads, the newer has a witness, and %s goes offline',
+    '[X9][X10] settle in one room, if the %s page leads, each has a witness if it can, and %s goes offline',
     async (first, absent) => {
       const { world, stage, until, done } = openRoom(`witness ${first} ${absent}`)
       const rooms: Room[] = []
       for (const [i, code] of (await codes(first)).entries()) {
-        const [user, defaults] = [i === 0 ? 'ann' : 'ben', code === present ? '2027-02' : '2027-01'] as const
+        const hasWitness = code === present || !isBefore(release, '0.12.0')
+        const [user, defaults] = [i === 0 ? 'ann' : 'ben', hasWitness ? '2027-02' : '2027-01'] as const
         const options = { defaults, signaling: 'ws://localhost/signal', mailbox: code.mailbox('/signal') }
         const room = await done(stage.open(code, user, user, options).joined)
         await done(room.store.set(`before/${user}`, 1))
@@ -178,7 +195,6 @@ describe.runIf(isInHistory('0.11.0'))('a page of 0.11.0', () => {
     '[X1][X11] destroys nothing in a box with %s, and its work is merged',
     async (what) => {
       const [older, { enter, done, world, stage }] = [await loadCode('0.11.0'), openRoom(what)]
-      const photo = new Uint8Array(randomBytes(50_000))
       const first = await enter(older, 'ann')
       await done(first.room.store.set('photo', photo))
       await first.add('a')

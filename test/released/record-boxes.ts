@@ -2,10 +2,11 @@
  * Records what the servers of a release of `builds.ts` store for mailboxes, for `stored-boxes.test.ts`:
  * `node scripts/run.mjs test/released/record-boxes.ts VERSION`, with Node 22.13 or later. It never overwrites a recording.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
+import { setTimeout } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
 import { releaseNamed } from '../../bench/release.js'
 import type { MailboxStorage } from '../../src/mailbox/index.js'
@@ -15,7 +16,9 @@ import { loadServerCode } from './mailbox-code.js'
 import {
   box,
   copyOf,
+  idleMs,
   largeCopy,
+  lastUsedAt,
   openObjectStorage,
   openRoom,
   privateRoom,
@@ -60,6 +63,12 @@ const [directory, stateFile, database] = [
 ]
 await serve({ mailbox: { directory } })
 await serve({ stateFile })
+
+for (const entry of readdirSync(directory, { withFileTypes: true }))
+  if (entry.isDirectory()) utimesSync(join(directory, entry.name), lastUsedAt, lastUsedAt)
+const idle = await code.createSignalingServer({ host: '127.0.0.1', port: 0, mailbox: { directory } })
+await setTimeout(2 * idleMs)
+await idle.close()
 
 const storage = openObjectStorage(database)
 const worker = startWorker(code, storage)

@@ -1,17 +1,21 @@
 /** What a release's servers have stored for mailboxes (`record-boxes.ts`), in today's servers. */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import type { ServerObjectOptions } from '../../src/cloudflare/index.js'
 import type { MailboxStorage } from '../../src/mailbox/index.js'
 import { newFolder } from '../../src/signaling/mailbox/test-mailbox.js'
 import { Bench, enterMessage } from '../../src/signaling/test-kit.js'
 import { todaysServers } from './mailbox-code.js'
 import {
+  box,
   copyOf,
   hasSqlite,
+  idleMs,
   idsIn,
   largeCopy,
+  lastUsedAt,
   openObjectStorage,
   openRoom,
   privateRoom,
@@ -38,16 +42,45 @@ async function expectWaitForAnn(enter: (room: string, person: string) => Promise
   expect(await enter(openRoom, 'ann')).not.toHaveProperty('unsureMs')
 }
 
-describe.each(['0.11.0'])('a server of %s has left', (release) => {
-  const file = new URL(`boxes-${release}.json.gz`, import.meta.url)
-  const recorded: RecordedBoxes = JSON.parse(gunzipSync(readFileSync(file)).toString())
+function read(release: string): RecordedBoxes {
+  return JSON.parse(gunzipSync(readFileSync(new URL(`boxes-${release}.json.gz`, import.meta.url))).toString())
+}
+
+/** Returns a new folder with the recorded files. */
+function unpackDirectory(recorded: RecordedBoxes): string {
+  const directory = newFolder()
+  for (const [path, bytes] of Object.entries(recorded.directory)) {
+    mkdirSync(dirname(join(directory, path)), { recursive: true })
+    writeFileSync(join(directory, path), bytes, 'base64')
+  }
+  return directory
+}
+
+/** Starts today's Durable Object on the recorded tables, `laterMs` after the recording. */
+function startObject(recorded: RecordedBoxes, laterMs = 0, options?: ServerObjectOptions) {
+  // With the real date the boxes would expire. The object's timers end with the fake ones.
+  vi.useFakeTimers({
+    now: recorded.at + laterMs,
+    toFake: ['Date', 'setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'],
+  })
+  const database = join(newFolder(), 'object.sqlite')
+  writeFileSync(database, recorded.database, 'base64')
+  const storage = openObjectStorage(database)
+  const worker = startWorker(todaysServers, storage, options)
+  onTestFinished(() => {
+    vi.useRealTimers()
+    worker.close()
+    storage.close()
+  })
+  const enter = (room: string, person: string) => worker.ask([enterMessage(room, person)], 'entered')
+  return { worker, enter }
+}
+
+describe.each(['0.11.0', '0.12.0'])('a server of %s has left', (release) => {
+  const recorded = read(release)
 
   it('[X5] a directory with its boxes, and with the browsers to wait for', async () => {
-    const directory = newFolder()
-    for (const [path, bytes] of Object.entries(recorded.directory)) {
-      mkdirSync(dirname(join(directory, path)), { recursive: true })
-      writeFileSync(join(directory, path), bytes, 'base64')
-    }
+    const directory = unpackDirectory(recorded)
     const { url } = await bench.server({ settleMs: 2_000, mailbox: { directory } })
     await expectWaitForAnn(async (room, person) => (await bench.entered(url, room, person)).answer)
     await expectOpenBox(todaysServers.httpStorage({ url, address: openRoom }))
@@ -63,25 +96,45 @@ describe.each(['0.11.0'])('a server of %s has left', (release) => {
   })
 
   it.runIf(hasSqlite)('[X6] the tables of a Durable Object, with its boxes and its rooms', async () => {
-    // With the real date the boxes would expire. The object's timers end with the fake ones.
-    vi.useFakeTimers({
-      now: recorded.at,
-      toFake: ['Date', 'setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'],
-    })
-    const database = join(newFolder(), 'object.sqlite')
-    writeFileSync(database, recorded.database, 'base64')
-    const storage = openObjectStorage(database)
-    const worker = startWorker(todaysServers, storage)
-    onTestFinished(() => {
-      vi.useRealTimers()
-      worker.close()
-      storage.close()
-    })
-    const enter = (room: string, person: string) => worker.ask([enterMessage(room, person)], 'entered')
+    const { worker, enter } = startObject(recorded)
     await expectWaitForAnn(enter)
     expect(await enter(openRoom, 'ben')).toHaveProperty('roomId', 'id of the room')
     await expectOpenBox(worker.storageOf(openRoom))
     expect(await idsIn(worker.storageOf(privateRoom))).toEqual([copyOf('cat').id, largeCopy().id].sort())
     expect([...worker.names]).toEqual([recorded.objectName])
+  })
+})
+
+describe.each(['0.12.0'])('a server of %s has also left', (release) => {
+  const recorded = read(release)
+  const pathOf = (text: string) => Object.keys(recorded.directory).find((path) => path.endsWith(copyOf(text).id)) ?? ''
+
+  it("[X5] the order in which a box's copies have arrived, which the times of their files do not change", async () => {
+    const directory = unpackDirectory(recorded)
+    utimesSync(join(directory, pathOf('ben')), lastUsedAt, lastUsedAt)
+    const { url } = await bench.server({ mailbox: { directory } })
+    const listed = await todaysServers.httpStorage({ url, address: openRoom }).list(box)
+    expect(listed).toEqual([copyOf('ann').id, copyOf('ben').id])
+  })
+
+  it('[X5] the time for which each box has been unused', async () => {
+    const directory = unpackDirectory(recorded)
+    // The folder of the open room has a new time, as after a use.
+    utimesSync(join(directory, dirname(pathOf('cat'))), lastUsedAt, lastUsedAt)
+    const { url } = await bench.server({ mailbox: { directory, limits: { unusedMs: idleMs } } })
+    await expect.poll(() => existsSync(join(directory, pathOf('cat')))).toBe(false)
+    expect(await idsIn(todaysServers.httpStorage({ url, address: openRoom }))).toEqual(idsOf('ann', 'ben'))
+  })
+
+  it.runIf(hasSqlite)('[X6] the boxes that an address has begun on that day, in a Durable Object', async () => {
+    const { worker } = startObject(recorded, 0, { mailbox: { limits: { addressBoxesPerDay: 3 } } })
+    await put(worker.storageOf('third room'), copyOf('dan'))
+    await expect(put(worker.storageOf('fourth room'), copyOf('eve'))).rejects.toThrow('addressBoxesPerDay')
+  })
+
+  it.runIf(hasSqlite)('[X6] the time of its note of rooms, so ten minutes later no page waits for Ann', async () => {
+    const answer = await startObject(recorded, 600_000).enter(openRoom, 'newcomer')
+    expect(answer).toHaveProperty('roomId', 'id of the room')
+    expect(answer).not.toHaveProperty('unsureMs')
   })
 })

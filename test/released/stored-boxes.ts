@@ -22,6 +22,11 @@ export interface Copy {
   readonly bytes: Uint8Array
 }
 
+/** The time of each box's folder when the last server of a recording ran, s since 1970. */
+export const lastUsedAt = 1_700_000_000
+/** That server has run for longer than this, ms, and no page has used a box. */
+export const idleMs = 1_000
+
 export const box = 'b'.repeat(32)
 /** The addresses of an open room and of a private one. In each recording the browser of `ann` is in the first. */
 export const [openRoom, privateRoom] = ['Café "trip"', 'a'.repeat(32)]

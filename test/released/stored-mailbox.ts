@@ -1,7 +1,8 @@
-/** What `record-mailbox.ts` and `stored-mailbox.test.ts` share: a room's box, and the people who visit it in turn. */
+/** What the recorders of sealed copies and their tests share: a room's box, and the people who visit it in turn. */
+import { createHash } from 'node:crypto'
 import type { Room } from '../../src/client/room.js'
 import type { MailboxStorage } from '../../src/mailbox/index.js'
-import type { TestNetwork } from '../../src/testing/index.js'
+import type { TestNetwork, TestPage } from '../../src/testing/index.js'
 import type { PageCode } from './mailbox-code.js'
 
 /** Sealed copies in base64, by `BOX/ID`. */
@@ -20,23 +21,52 @@ export interface RecordedMailbox {
   readonly carried: Copies
 }
 
+export interface RecordedChanges {
+  readonly secret: string
+  /** A private room with `photo`, `city`, and the document `notes`: a base, and changes that rest on it. */
+  readonly layers: Copies
+  /** The same room, with a base that is split into parts. */
+  readonly parts: Copies
+  /** `layers`, and the note of a browser whose work was too large. */
+  readonly outgrown: Copies
+  /** A newcomer's note that the base of `layers` is torn. */
+  readonly tornNote: Copies
+}
+
+/** Large enough for changes. It repeats 3,000 bytes, so its copy is small and can still be a base. */
+export const photo = new Uint8Array(
+  Buffer.alloc(40_000, createHash('shake256', { outputLength: 3_000 }).update('photo').digest()),
+)
+
+/** The key of the largest copy. */
+export function baseIn(copies: Copies): string {
+  return Object.entries(copies).sort(([, one], [, other]) => other.length - one.length)[0]?.[0] ?? ''
+}
+
 export const rules = { initial: [] as string[], reduce: (moves: string[], move: string) => [...moves, move] }
 
 /** How long a step may take, virtual ms: several leases and elections. */
 const stepWithin = 60_000
 
+interface TripOptions {
+  /** Without it the room is open. */
+  readonly secret?: string | undefined
+  /** Trips with the same copies and the same seed give their peers the same ids. */
+  readonly seed?: string
+  readonly defaults?: '2027-01' | '2027-02'
+}
+
 export class Trip {
+  /** Runs before each `put`, and refuses it by throwing. */
+  checkPut = (_bytes: Uint8Array): void => {}
   readonly network: TestNetwork
   readonly #copies: Map<string, string>
   readonly #code: PageCode
   readonly #secret: string | undefined
+  readonly #defaults: TripOptions['defaults']
 
-  /** Without a secret the room is open. Trips with the same copies and the same `seed` give their peers the same ids. */
-  constructor(
-    code: PageCode,
-    copies: Copies,
-    { secret, seed = '' }: { secret?: string | undefined; seed?: string } = {},
-  ) {
+  constructor(code: PageCode, copies: Copies, { secret, seed = '', defaults = '2027-01' }: TripOptions = {}) {
+    this.#defaults = defaults
     this.#code = code
     this.#copies = new Map(Object.entries(copies))
     this.#secret = secret
@@ -57,16 +87,22 @@ export class Trip {
     return promise
   }
 
-  /** Resolves when the room is ready. `end` waits until the box has the page's work, and then kills the page. */
-  async enter(user: string): Promise<{ room: Room; end(): Promise<void> }> {
+  /** Resolves when `join` does. */
+  async open(user: string): Promise<{ room: Room; page: TestPage }> {
     const page = this.network.page(user)
     const options = {
-      defaults: '2027-01',
+      defaults: this.#defaults,
       signaling: '/signal',
       user,
       ...(this.#secret && { secret: this.#secret }),
     } as const
     const room = await this.done(page.join('trip', { ...options, mailbox: this.#code.mailbox(this.#storage) }))
+    return { room, page }
+  }
+
+  /** Resolves when the room is ready. `end` waits until the box has the page's work, and then kills the page. */
+  async enter(user: string): Promise<{ room: Room; end(): Promise<void> }> {
+    const { room, page } = await this.open(user)
     await this.#until(() => room.status === 'ready')
     const end = async (): Promise<void> => {
       await this.network.settle()
@@ -92,6 +128,7 @@ export class Trip {
       return text === undefined ? undefined : new Uint8Array(Buffer.from(text, 'base64'))
     },
     put: async (box, id, bytes, replaces) => {
+      this.checkPut(bytes)
       for (const old of replaces) this.#copies.delete(`${box}/${old}`)
       this.#copies.set(`${box}/${id}`, Buffer.from(bytes).toString('base64'))
     },

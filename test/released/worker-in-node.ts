@@ -1,4 +1,5 @@
 /** A Worker with its Durable Object in this process. No request leaves the process. */
+import type { ServerObjectOptions } from '../../src/cloudflare/index.js'
 import type { ObjectStorage, RuntimeSocket } from '../../src/cloudflare/platform.js'
 import type { MailboxStorage } from '../../src/mailbox/index.js'
 import type { ClientMessage, ServerMessage } from '../../src/signaling/protocol.js'
@@ -18,8 +19,8 @@ export interface WorkerInNode {
 }
 
 /** Until `close`, `fetch` reaches only this Worker, and Node has stand-ins for the globals of Cloudflare's runtime. */
-export function startWorker(code: ServerCode, storage: ObjectStorage): WorkerInNode {
-  const object = new (code.createServerObject())({ storage })
+export function startWorker(code: ServerCode, storage: ObjectStorage, options?: ServerObjectOptions): WorkerInNode {
+  const object = new (code.createServerObject(options))({ storage })
   const names = new Set<string>()
   const getByName = (name: string) => {
     names.add(name)

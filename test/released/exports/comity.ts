@@ -47,6 +47,7 @@ export {
   type FenceClaim,
   type FenceOptions,
   type FenceState,
+  type ForgetIfSavedOptions,
   type ForgetOptions,
   type FreeQuery,
   forget,

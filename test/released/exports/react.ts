@@ -28,5 +28,6 @@ export {
   useStatus,
   useStore,
   useVariable,
+  useVariables,
   useWaiting,
 } from '../../../src/react/index.js'

@@ -1,0 +1,60 @@
+/** The changes, parts and notes of a release (`record-changes.ts`), opened by new browsers with today's code. */
+import { readFileSync } from 'node:fs'
+import { gunzipSync } from 'node:zlib'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { Doc } from 'yjs'
+import { keysOf, unseal } from '../../src/mailbox/seal.js'
+import { roomKeysOf } from '../../src/shared/secret.js'
+import { todaysPages } from './mailbox-code.js'
+import { baseIn, type Copies, photo, type RecordedChanges, Trip } from './stored-mailbox.js'
+
+const { ComityProvider, observeMailbox } = todaysPages
+
+describe.each(['0.12.0'])('the box of %s', (release) => {
+  const file = new URL(`changes-${release}.json.gz`, import.meta.url)
+  const recorded: RecordedChanges = JSON.parse(gunzipSync(readFileSync(file)).toString())
+
+  async function open(copies: Copies) {
+    const { key } = await keysOf('trip', (await roomKeysOf('trip', recorded.secret))?.linkKey)
+    return Promise.all(Object.values(copies).map((text) => unseal(new Uint8Array(Buffer.from(text, 'base64')), key)))
+  }
+
+  /** Two newcomers in turn find the whole room, and add to it. Resolves with the reasons of their mailboxes' errors. */
+  async function visitTwice(copies: Copies) {
+    const trip = new Trip(todaysPages, copies, { secret: recorded.secret, defaults: '2027-02' })
+    onTestFinished(() => trip.network.close())
+    const reasons = []
+    for (const [i, user] of ['eve', 'fay'].entries()) {
+      const { room, end } = await trip.enter(user)
+      const provider = new ComityProvider(room, 'notes', new Doc())
+      await trip.done(provider.loaded)
+      const entries = await trip.done(room.store.entries(''))
+      expect(Object.fromEntries(entries.map(({ key, value }) => [key, value]))).toEqual({ city: 'Porto', photo })
+      expect(provider.doc.getText().toString()).toBe('Bring boots and a map')
+      expect([await trip.done(room.counter('visits').add(1)), room.unmerged.current]).toEqual([i + 1, []])
+      reasons.push(Object(observeMailbox(room).current.error).reason)
+      await end()
+      provider.destroy()
+    }
+    return { reasons, copies: trip.copies }
+  }
+
+  it('[X11] has layers, which give a newcomer the whole room, and whose base bears its change', async () => {
+    expect(await open(recorded.layers)).toMatchObject([{ base: null }, { base: baseIn(recorded.layers).split('/')[1] }])
+    const { reasons, copies } = await visitTwice(recorded.layers)
+    expect([reasons, baseIn(copies)]).toEqual([[undefined, undefined], baseIn(recorded.layers)])
+  })
+
+  it('[X11] has a change in parts, which a newcomer joins', async () => {
+    expect((await open(recorded.parts)).filter((one) => 'part' in Object(one)).length).toBeGreaterThan(1)
+    expect((await visitTwice(recorded.parts)).reasons).toEqual([undefined, undefined])
+  })
+
+  it('[X1] has a note, which tells each newcomer that work was too large', async () => {
+    expect((await visitTwice(recorded.outgrown)).reasons).toEqual(['too-large', 'too-large'])
+  })
+
+  it('[X11] has a note that names a torn base', async () => {
+    expect(await open(recorded.tornNote)).toMatchObject([{ note: { torn: [baseIn(recorded.layers).split('/')[1]] } }])
+  })
+})
