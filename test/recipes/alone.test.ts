@@ -1,6 +1,7 @@
 import { setImmediate as nextTask } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
 import type { JoinOptions, Room } from '../../src/index.js'
+import { createNetwork } from '../../src/testing/index.js'
 import { abroad, allInOne, night, ready, set, storeOf, visit } from '../scenario/apart.js'
 import {
   blankPage,
@@ -11,6 +12,7 @@ import {
   guideOptions,
   itRunsEveryBlock,
   RecipeStory,
+  starterRoom,
   threeTabs,
   uncaughtErrors,
   withoutMailbox,
@@ -24,35 +26,31 @@ const manual = [
 ]
 
 /** Two browsers have worked together, and `b` has left first. */
-async function yesterday(seed: string) {
+async function yesterday(seed: string, options: JoinOptions = withoutMailbox) {
   const story = new RecipeStory(seed, abroad)
-  const [a, b] = [await ready(story, visit(story, guideOptions)), await ready(story, visit(story, guideOptions))]
+  const [a, b] = [await ready(story, visit(story, options)), await ready(story, visit(story, options))]
   for (const key of ['title', 'note']) await set(story, a, key, 'old')
   await story.pass(3_000)
   await night(story, b)
   for (const key of ['title', 'note']) await set(story, a, key, 'of a')
+  await story.until(() => a.page.room.unsaved.current === 0)
   await night(story, a)
   return { story, a, b }
 }
 
-it('a lone page shows its last title, says that it loads, and goes on until the other returns', async () => {
-  const { story, a, b } = await yesterday('waits')
+it('a lone page shows its last title, says that it loads, and goes on from the saved work', async () => {
+  const { story, a, b } = await yesterday('waits', guideOptions)
   const document = blankPage()
   const shown = () => [...document.body.children].map(({ textContent }) => textContent)
-  const join = async (_name: string, options: JoinOptions) =>
-    visit(story, { ...options, signaling: 'wss://box.example/signal' } as JoinOptions, b).page.room
-  const started = story.watch(
-    evaluate<Room>(blockOf(manual, 'words[reason]'), { ...withoutMailbox, document, join }, 'room'),
-  )
+  const join = async (_name: string, options: JoinOptions) => visit(story, options, b).page.room
+  story.sim.mailbox.delay = () => 1_000
+  const started = story.watch(evaluate<Room>(blockOf(manual, 'words[reason]'), { document, join }, 'room'))
   await nextTask() // The sample awaits its options before it joins.
   await story.pass(3_000)
   expect(shown()).toEqual(['old', 'Loading'])
   const room = await story.end(started)
-  expect(shown()).toEqual(['old', ''])
-  const other = visit(story, {}, a)
-  await story.until(() => shown()[0] === 'of a' && room.status === 'ready', 30_000)
-  await story.pass(500)
   expect(shown()).toEqual(['of a', ''])
+  const other = await ready(story, visit(story, guideOptions, a))
   await story.settle(room.leave())
   await set(story, other, 'title', 'later')
   expect(shown()[0]).toBe('of a')
@@ -93,17 +91,19 @@ it('each conflict is settled once, after a failing question and a reload, and th
 })
 
 it('a backup fills another room', async () => {
-  const { story, a } = await yesterday('backup')
-  story.sim.ether.estrange('a', 'c')
-  const other = await ready(story, visit(story, guideOptions))
-  const own = visit(story, guideOptions, a)
-  const result = await story.run(
-    own,
-    blockOf(manual, 'other.import'),
-    { join: (_name: string, { secret }: JoinOptions) => (secret ? other : own).page.room },
-    '[written, skipped]',
-  )
-  expect([result, await storeOf(story, other)]).toEqual([[3, []], { day: 'Monday', title: 'of a', note: 'of a' }])
+  await using network = createNetwork()
+  const { join } = network.page()
+  const earlier = await network.page().join(starterRoom.name, guideOptions)
+  await earlier.store.set('title', 'Trip')
+  const result = "[written, skipped, await other.store.entries('')]"
+  expect(await evaluate(blockOf(manual, 'other.import'), { join }, result)).toMatchObject([
+    2,
+    [],
+    [
+      { key: 'day', value: 'Monday' },
+      { key: 'title', value: 'Trip' },
+    ],
+  ])
 })
 
 it('gates that have worked apart keep all tickets and sales, and list the ticket that both have admitted', async () => {
@@ -133,7 +133,7 @@ it('gates that have worked apart keep all tickets and sales, and list the ticket
 })
 
 it('joins after a reload without waiting for the room, also if the service worker is refused', async () => {
-  const { story, a } = await threeTabs('offline start')
+  const { story, a } = await threeTabs('offline start', withoutMailbox)
   a.reload()
   const navigator = { serviceWorker: { register: () => Promise.reject(failure) } }
   const room = await story.run<Room>(a, blockOf(manual, 'serviceWorker'), { navigator }, 'room')

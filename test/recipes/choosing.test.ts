@@ -12,7 +12,8 @@ it('each call works or waits without a majority as its row says, and succeeds wh
   const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
   story.watch(b.page.room.barrier('start', { parties: 2, count: 'users' }).wait())
   await story.settle(b.page.room.ballots.respond('budget', () => ({ vote: 'accept' })))
-  story.cutOff(a, [b, c])
+  // The others still answer through signaling, so the page neither goes on nor writes a draft.
+  story.cutLinks(a, [b, c])
   await story.until(() => a.page.room.status === 'no-quorum')
   const doc = new Doc()
   onTestFinished(() => doc.destroy())

@@ -4,7 +4,7 @@ import { mailbox } from '../../src/mailbox/index.js'
 import { replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
 import { everyNth } from '../thorough.js'
-import { blankPage, blockOf, evaluate, guideOptions, itRunsEveryBlock } from './harness.js'
+import { blankPage, blockOf, evaluate, guideOptions, itRunsEveryBlock, starterRoom } from './harness.js'
 
 const page = 'docs/guide/games.md'
 const reference = 'docs/reference/games.md'
@@ -41,7 +41,7 @@ it('seats follow their users, a third person watches, and the game outlives its 
 /** A page with the lobby recipe. */
 async function lobby(network: TestNetwork, user: string) {
   const [tab, show, play] = [network.page(user), vi.fn(), vi.fn()]
-  const room = await tab.join('game', { ...guideOptions, user })
+  const room = await tab.join(starterRoom.name, { ...guideOptions, user })
   const given = { room, replicate, show, play, showError: expect.unreachable }
   const sayReady = await evaluate<() => Promise<void>>(blockOf(reference, "'lobby'"), given, 'sayReady')
   return { tab, show, play, sayReady }

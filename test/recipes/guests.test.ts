@@ -13,7 +13,7 @@ const manual = ['docs/guide/guests.md', 'docs/reference/guests.md']
 /** A member that has run the first two blocks, and a function that opens a link with the first one. */
 async function share() {
   const party = await createParty()
-  const { room } = await party.join('ann', guideOptions)
+  const { room } = await party.join('ann', { ...guideOptions, secret: party.secret })
   const serve = vi.fn(serveGuests)
   async function open(link: string) {
     const [document, visit] = [blankPage(), vi.fn(party.network.page().visit)]

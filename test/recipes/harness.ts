@@ -7,7 +7,10 @@ import { checkJoin, type Joining } from '../../src/client/options.js'
 import * as comity from '../../src/index.js'
 import { mailbox } from '../../src/mailbox/index.js'
 import type { Timer } from '../../src/shared/instant.js'
+import { SimInternet } from '../../src/simulation/doubles/internet.js'
+import { SimMailbox } from '../../src/simulation/doubles/mailbox.js'
 import type { SimPage } from '../../src/simulation/page.js'
+import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { withAddress } from '../../src/testing/address.js'
 import { Story, type Watched } from '../scenario/story.js'
@@ -18,20 +21,26 @@ export { blockOf } from './blocks.js'
 /** The names that a block leaves to its reader. A name also replaces an import, a global or a function of one line. */
 export type Given = Readonly<Record<string, unknown>>
 
-/** The options that the guide assumes for each sample. */
-export const guideOptions = { defaults: '2027-02' } as const
+/** The options of a room that has signaling and no mailbox. */
+export const withoutMailbox = { defaults: '2027-02' } as const
+
+/** The four options that the guide assumes for each sample. */
+export const guideOptions = {
+  ...withoutMailbox,
+  secret: await comity.createSecret('stand-up'),
+  signaling: '/signal',
+  mailbox: mailbox('/signal'),
+} as const
 
 /** Stands in for the starter's `./room.ts`, which the samples import. `test/package` pastes them into the real one. */
 export const starterRoom = {
   name: 'stand-up',
-  optionsOf: (secret: string, create: boolean) =>
-    ({ ...guideOptions, secret, signaling: '/signal', mailbox: mailbox('/signal'), create }) as const,
-  roomOptions: async (): Promise<comity.JoinOptions> => starterRoom.optionsOf(await starterSecret, true),
+  optionsOf: (secret: string, create: boolean) => ({ ...guideOptions, secret, create }) as const,
+  roomOptions: async (): Promise<comity.JoinOptions> => starterRoom.optionsOf(guideOptions.secret, true),
 }
-const starterSecret = comity.createSecret(starterRoom.name)
 
-/** Replaces the starter's options for the tabs of a `Story`, which has no mailbox. */
-export const withoutMailbox = { roomOptions: async () => guideOptions } as const
+/** From a page of a story to its server, ms: as the simulator's registrar has it. */
+const serverLatency = 15
 
 /** The places of the blocks that have run. */
 const ran = new Set<string>()
@@ -70,16 +79,26 @@ export function evaluate<T = unknown>(block: Block, given: Given, result = 'unde
   return run(...Object.values(names))
 }
 
-/** A story whose tabs run blocks of the documentation. */
+/** A story whose tabs run blocks of the documentation, in a private room with a server for signaling and the mailbox. */
 export class RecipeStory extends Story {
   /** The arguments of each call that a block has made to `console`. */
   readonly logged: unknown[][] = []
   /** The options with which the pages of each new browser join. A block that calls `join` has to pass the same. */
   joinOptions: comity.JoinOptions = guideOptions
+  readonly #internet: SimInternet
+  /** The ids of the browsers that `cutOff` has left without a line. */
+  readonly #silent = new Set<string>()
 
-  constructor(...parts: ConstructorParameters<typeof Story>) {
-    super(...parts)
-    const { world } = this.sim
+  constructor(seed: string, options: Partial<SimulationOptions> = {}) {
+    super(seed, { registrar: true, linkKey: new Uint8Array(32).fill(1), ...options })
+    const { world, ether } = this.sim
+    const internet = Object.assign(new SimInternet(world, serverLatency), { isRealistic: true })
+    this.#internet = internet
+    Object.assign(this.sim, { internet, mailbox: new SimMailbox(world, () => serverLatency, internet) })
+    ether.signaling = (a, b) => internet.serves(a.browser) && internet.serves(b.browser)
+    const openTab = this.sim.openTab.bind(this.sim)
+    this.sim.openTab = (browser) =>
+      openTab(Object.assign(browser, { joinOptions: withAddress<comity.JoinOptions>(browser.joinOptions) }))
     const createBrowser = this.sim.createBrowser.bind(this.sim)
     this.sim.createBrowser = (clock) => Object.assign(createBrowser(clock), { joinOptions: this.joinOptions })
     const convict = world.convict.bind(world)
@@ -117,6 +136,30 @@ export class RecipeStory extends Story {
     return this.settle(tab.page.room.leave())
   }
 
+  /** Holds back all frames between `tab` and the others, which all still reach the server. */
+  cutLinks(tab: SimTab, others: readonly SimTab[]): void {
+    super.cutOff(tab, others)
+  }
+
+  /** The same, and the tab's browser loses its packets to the server too, unless one of the others is in it. */
+  override cutOff(tab: SimTab, others: readonly SimTab[]): void {
+    this.cutLinks(tab, others)
+    if (others.some(({ browser }) => browser === tab.browser)) return
+    this.#silent.add(tab.browser.id)
+    this.#internet.setLine(tab.browser.id, 'silent')
+  }
+
+  /** Gives the browsers that were cut off the server back, and not yet their links. */
+  healServer(): void {
+    for (const id of this.#silent) this.#internet.setLine(id, 'up')
+    this.#silent.clear()
+  }
+
+  override heal(): void {
+    this.healServer()
+    super.heal()
+  }
+
   #globalsOf({ room, thread, peer }: SimPage): Given {
     const log = (...parts: unknown[]) => void this.logged.push(parts)
     const timeout = (ms: number) => {
@@ -125,7 +168,6 @@ export class RecipeStory extends Story {
       return controller.signal
     }
     return {
-      ...withoutMailbox,
       room,
       locks: room.locks,
       store: room.store,
@@ -146,8 +188,8 @@ export class RecipeStory extends Story {
 }
 
 /** The options without those that the story sets: the room's name, the network, the timing and the user. */
-function behaviourOf({ room, keys, urls, transports, settings, linger, user, ...others }: Joining): Partial<Joining> {
-  return others
+function behaviourOf({ room, keys, urls, transports, settings, linger, user, ...others }: Joining): object {
+  return { ...others, mailbox: others.mailbox?.url }
 }
 
 /** A story with three ready tabs of one browser, which have joined with these options. */

@@ -23,6 +23,7 @@ export async function outage(
   story.cutOff(tab, others)
   if (breaksLinks) for (const peer of peers) ether.breakLinks(own, peer)
   await story.pass(ms)
+  story.healServer()
   for (const peer of peers) {
     ether.unblock(own, peer)
     ether.unblock(peer, own)

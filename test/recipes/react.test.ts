@@ -32,8 +32,8 @@ beforeEach(async () => {
   network = createNetwork()
   const mine = network.page()
   mine.install()
-  other = await network.page().join('r', guideOptions)
-  own = await mine.join('r', { ...guideOptions, signaling: '/signal' })
+  other = await network.page().join(starterRoom.name, guideOptions)
+  own = await mine.join(starterRoom.name, guideOptions)
 })
 afterEach(() => network.close())
 
@@ -101,7 +101,7 @@ it('the agenda tells a person who enters after the first click that she joins th
   for (const view of [first, second]) await eventually(() => expect(finishOf(view)?.disabled).toBe(false))
   finishOf(first)?.click()
   await eventually(() => expect(finishOf(first)?.disabled).toBe(true))
-  const late = renderIn(await network.page().join('r', guideOptions), agenda)
+  const late = renderIn(await network.page().join(starterRoom.name, guideOptions), agenda)
   await late.until(/item 1You join the next round$/)
   finishOf(second)?.click()
   await late.until(/item 2$/)
@@ -167,7 +167,11 @@ it('both pages take from the same sticks, until a later version opens them', asy
   await mine.until('Take 3 of 21')
   mine.element.querySelector('button')?.click()
   await Promise.all([mine.until('Take 3 of 18'), theirs.until('Take 3 of 18')])
-  replicate(await network.page().join('r'), 'sticks', { version: 1, initial: 21, reduce: (left: number) => left })
+  replicate(await network.page().join(starterRoom.name, guideOptions), 'sticks', {
+    version: 1,
+    initial: 21,
+    reduce: (left: number) => left,
+  })
   await mine.until(/Reload the page/)
   expect(showError).not.toHaveBeenCalled()
 })

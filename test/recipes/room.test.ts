@@ -58,7 +58,7 @@ it('loads the stored title after a reload, and goes on after a failing subscribe
   await expect(story.end(unloaded)).rejects.toMatchObject({ code: 'room-left' })
 })
 
-it('hears of a lost quorum, a recovery and leave()', async () => {
+it('hears of a lost quorum, a new history and leave()', async () => {
   const story = new RecipeStory('events', { registrar: true })
   const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
   const [showStatus, keepForThePerson, report] = [vi.fn(), vi.fn(), vi.fn()]
@@ -66,8 +66,8 @@ it('hears of a lost quorum, a recovery and leave()', async () => {
   b.crash()
   c.crash()
   await story.pass(12_000)
-  expect(showStatus).toHaveBeenLastCalledWith('no-quorum', expect.arrayContaining([b.page.peerId, c.page.peerId]))
-  await story.settle(a.page.room.recover({ acceptDataLoss: true }))
+  expect(showStatus).toHaveBeenCalledWith('no-quorum', expect.arrayContaining([b.page.peerId, c.page.peerId]))
+  expect(showStatus).toHaveBeenLastCalledWith('ready', [])
   await story.leave(a)
   expect(keepForThePerson.mock.calls).toMatchObject([['forked', { store: [] }]])
   expect(showStatus).toHaveBeenLastCalledWith('left', [])

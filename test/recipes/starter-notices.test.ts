@@ -6,7 +6,7 @@ import type { Room, Waiting } from '../../src/index.js'
 import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { abroad, allInOne, get, night, ready, set, storeOf, visit } from '../scenario/apart.js'
-import { blankPage, guideOptions, RecipeStory } from './harness.js'
+import { blankPage, RecipeStory, withoutMailbox } from './harness.js'
 
 vi.mock('comity', () => import('../../src/index.js'))
 vi.mock('comity/mailbox', () => import('../../src/mailbox/index.js'))
@@ -64,15 +64,15 @@ type Work = (room: Room) => Promise<unknown>
 
 /** Ben and then Ann work alone. Ben returns to Ann, so his browser lists the conflicts. */
 async function meetAfter(ofAnn: Work, ofBen: Work) {
-  const story = new RecipeStory('conflicts', abroad)
+  const story = Object.assign(new RecipeStory('conflicts', abroad), { joinOptions: withoutMailbox })
   const [a, b] = (await story.open(1, 1)) as [SimTab, SimTab]
   await set(story, a, 'title', 'old')
   await night(story, a)
   await story.settle(ofBen(b.page.room))
   await night(story, b)
-  const ann = await ready(story, visit(story, guideOptions, a))
+  const ann = await ready(story, visit(story, withoutMailbox, a))
   await story.settle(ofAnn(ann.page.room))
-  const ben = visit(story, guideOptions, b)
+  const ben = visit(story, withoutMailbox, b)
   await allInOne(story, [ann, ben])
   return { story, ann, ben, page: await look(story, ben) }
 }
@@ -143,7 +143,7 @@ it('shows a key and a record in words, without a UUID or JSON', async () => {
 })
 
 it('without a server, says that a waiting write is not saved, and offers a way out', async () => {
-  const story = new RecipeStory('waiting', abroad)
+  const story = Object.assign(new RecipeStory('waiting', abroad), { joinOptions: withoutMailbox })
   const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
   const page = await look(story, c)
   expect(page.status).toBe('Saved on this device · 3 pages are here')
@@ -182,7 +182,7 @@ it('with a server, one line follows offline work and a waiting call, each time',
 })
 
 it('counts no keeper as a page', async () => {
-  const story = new RecipeStory('keeper', abroad)
+  const story = Object.assign(new RecipeStory('keeper', abroad), { joinOptions: withoutMailbox })
   const [a] = (await story.open(1)) as [SimTab]
   await ready(story, story.sim.openTab(story.sim.createKeeper()))
   const page = await look(story, a)

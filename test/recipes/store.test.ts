@@ -8,6 +8,7 @@ import {
   failure,
   guideOptions,
   itRunsEveryBlock,
+  starterRoom,
   threeTabs,
   uncaughtErrors,
 } from './harness.js'
@@ -115,9 +116,9 @@ it.each(['reload', 'leave'] as const)('the ephemeral key ends with a %s', async 
 it('an ephemeral key comes back after each sleep of its page, and ends with leave()', async () => {
   const network = createNetwork()
   onTestFinished(network.close)
-  const other = await network.page().join('r', guideOptions)
+  const other = await network.page().join(starterRoom.name, guideOptions)
   const page = network.page()
-  const room = await page.join('r', { ...guideOptions, role: 'learner' })
+  const room = await page.join(starterRoom.name, { ...guideOptions, role: 'learner' })
   const online = other.store.observe('online/ann')
   const seen: unknown[] = []
   online.subscribe((found) => seen.push(Boolean(found)))
