@@ -147,7 +147,7 @@ describe.skipIf(process.platform === 'win32')('a room with a mailbox', { timeout
         await ann.goto(link)
         await expect.poll(() => ann.evaluate(`'room' in window && ${isSaved}`)).toBe(true)
       }
-      await open(`${home()}&changes=1`)
+      await open(home())
       const link = await ann.evaluate(() => location.href)
       await ann.evaluate(() => room.store.set('photo', crypto.getRandomValues(new Uint8Array(60_000))).then(() => {}))
       await expect.poll(() => ann.evaluate(isSaved)).toBe(true)

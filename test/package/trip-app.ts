@@ -24,7 +24,7 @@ const source = `
   import { Doc } from 'yjs'
   import { initial, reduce } from './rules.ts'
 
-  const { signaling, ticket, changes, bare, list } = Object.fromEntries(new URLSearchParams(location.search))
+  const { signaling, ticket, bare, list } = Object.fromEntries(new URLSearchParams(location.search))
   const line = () => document.body.appendChild(document.createElement('p'))
 
   async function openAsGuest() {
@@ -37,8 +37,7 @@ const source = `
     const create = !location.hash
     if (create) history.replaceState(null, '', '#' + (await createSecret('trip')))
     const secret = location.hash.slice(1)
-    const box = mailbox(signaling, { changes: Boolean(changes) })
-    const room = await join('trip', { defaults: '2027-01', secret, create, signaling, mailbox: box })
+    const room = await join('trip', { defaults: '2027-02', secret, create, signaling, mailbox: mailbox(signaling) })
     const [title, place] = [room.store.observe('title'), room.variable('place')]
     const game = replicate(room, 'chess', { initial, reduce })
     const note = (bare ? new Doc() : new ComityProvider(room, 'note', new Doc()).doc).getText()
