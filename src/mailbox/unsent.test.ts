@@ -172,8 +172,10 @@ describe('[X8] the work of earlier visits', () => {
 
 describe('[X8] the stored mark', () => {
   it('keeps forget from deleting unsent work, until that has gone out', async () => {
-    const { enter, visit, network, setOnline, secret, done, isUnsent } = await plan()
+    const { enter, visit, network, setOnline, secret, done, isUnsent, reach } = await plan()
     const ann = await enter('ann')
+    // A room that has never been saved counts as unsent without any mark.
+    await reach(ann, 'saved')
     ann.page.install()
     setOnline(false)
     await ann.set('city', 'Porto')
