@@ -53,6 +53,8 @@ npm run soak -- --days --seeds 200   days of people with phones and a mailbox, o
 npm run soak -- --days --party 5     with so many people, from 2 to 5
 npm run soak -- --days --defaults DATE --box NAME,NAME   with that date, and these options of the mailbox switched on
 npm run soak -- --days --drafts      a write that is lost after 'local' fails too, and so does a listed own key
+npm run soak -- --days --no-gaps     without short gaps, blocked pages and slow uploads
+npm run soak -- --days --stories 50  tells so many stories for each broken rule. Default: 1
 npm run soak -- --cores 1`
 
 const { values } = readOptions({
@@ -73,6 +75,8 @@ const { values } = readOptions({
     defaults: { type: 'string' },
     box: { type: 'string' },
     drafts: { type: 'boolean', default: false },
+    'no-gaps': { type: 'boolean', default: false },
+    stories: { type: 'string', default: '1' },
     'all-primitives': { type: 'boolean', default: false },
     forgets: { type: 'boolean', default: false },
     reopens: { type: 'boolean', default: false },
@@ -85,7 +89,7 @@ const { values } = readOptions({
     /** For child processes only: "1/2" runs every second seed. */
     shard: { type: 'string' },
   },
-  numbers: ['seeds', 'from', 'minutes', 'chaos', 'cores', 'party'],
+  numbers: ['seeds', 'from', 'minutes', 'chaos', 'cores', 'party', 'stories'],
 })
 const cores = Number(values.cores)
 /** The longest soak, minutes. It ends a forgotten one after a day. */
@@ -141,9 +145,10 @@ function days(): Promise<boolean> {
     box: values.box === undefined ? undefined : Object.fromEntries(values.box.split(',').map((name) => [name, true])),
     party: values.party === undefined ? undefined : Number(values.party),
     drafts: values.drafts,
+    gaps: !values['no-gaps'],
   }
   if (values.seed !== undefined) return soakOneDay(values.seed, options, values.trace)
-  return soakDays(first, count, deadline, options)
+  return soakDays(first, count, deadline, options, Number(values.stories))
 }
 
 async function one(seed: string, trace: boolean): Promise<void> {

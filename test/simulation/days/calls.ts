@@ -1,6 +1,6 @@
 /** The call that a person makes for each kind of work. */
 import type { Doc } from 'yjs'
-import { ComityError, ConflictError, editKey, type Room } from '../../../src/index.js'
+import { ComityError, ConflictError, editKey, type Lock, type Room } from '../../../src/index.js'
 import type { Replicated } from '../../../src/reducer/index.js'
 import type { Prng } from '../../../src/simulation/doubles/prng.js'
 import { type Kind, type Work, wordOf } from './work.js'
@@ -12,7 +12,11 @@ export interface App {
   readonly prng: Prng
   /** All work of the day, from which a person picks a note to delete, or a seat that is near the taken ones. */
   readonly works: readonly Work[]
+  /** The lock under which this call is made. */
+  readonly fence: Lock | undefined
   shows(work: Work): boolean
+  /** Lets the judge read this lock's state. */
+  holds(lock: Lock): void
   game(): Replicated<string[], string>
   document(name: string): Promise<Doc>
 }
@@ -26,6 +30,12 @@ export const calls: Readonly<Record<Kind, Call>> = {
   note: (app, work) => set(app, work, `note/${work.id}`),
   own: (app, work) => set(app, work, `own/${work.browser}`),
   shared: (app, work) => set(app, work, 'title'),
+
+  async fenced({ room, fence }, work) {
+    work.key = `desk/${work.id}`
+    await room.store.set(work.key, work.id, fence && { fence })
+    return true
+  },
 
   async deletion({ room, works, shows, prng }, work) {
     const [note] = prng.shuffled(works.filter((one) => one.kind === 'note' && !one.isDeleted && shows(one)))
@@ -93,8 +103,9 @@ export const calls: Readonly<Record<Kind, Call>> = {
   },
 
   // `saved` speaks of writes, so each of these two writes a key after its grant or phase.
-  token: ({ room }, work) =>
+  token: ({ room, holds }, work) =>
     room.locks.request('till', async (lock) => {
+      holds(lock)
       work.key = `till/${work.id}`
       await room.store.set(work.key, work.id, { fence: lock })
       work.number = lock.token

@@ -21,6 +21,8 @@ export interface DayOptions {
   readonly party?: number | undefined
   /** As in `JudgeOptions`. */
   readonly drafts?: boolean | undefined
+  /** False: no short gaps, blocked pages or slow uploads, and no scenes around them. Default: true. */
+  readonly gaps?: boolean | undefined
   /** Gets each event. */
   readonly print?: ((line: string) => void) | undefined
   /** Forges what pages say, to test the judge. */
@@ -32,6 +34,10 @@ export interface DayResult {
   readonly rules: readonly Rule[]
   /** The story of the first one, with the command that repeats it. Null if the day has passed. */
   readonly failure: string | null
+  /** For each broken rule, its first verdict in one line. */
+  readonly sentences: readonly string[]
+  /** The stories of those verdicts. */
+  readonly stories: readonly string[]
   /** All that people did and were shown. */
   readonly story: string
   readonly figures: Figures
@@ -65,7 +71,9 @@ export async function runDay(seed: number | string, options: DayOptions = {}): P
       }),
       savingOf: options.savingOf ?? savingOf,
     })
-    await new Scenes(town).play().catch((error: Error) => town.judge.convict('uncaught', error.stack ?? error.message))
+    await new Scenes(town, options.gaps ?? true)
+      .play()
+      .catch((error: Error) => town.judge.convict('uncaught', error.stack ?? error.message))
     for (const page of town.doubles.pages) page.discard()
     return resultOf(town, commandOf(seed, options))
   } finally {
@@ -75,13 +83,14 @@ export async function runDay(seed: number | string, options: DayOptions = {}): P
 }
 
 /** The flags of `npm run soak` for these options. */
-export function flagsOf({ defaults, box, party, drafts }: DayOptions): string[] {
+export function flagsOf({ defaults, box, party, drafts, gaps }: DayOptions): string[] {
   return [
     '--days',
     ...(defaults ? ['--defaults', defaults] : []),
     ...(box ? ['--box', Object.keys(box).join()] : []),
     ...(party ? ['--party', String(party)] : []),
     ...(drafts ? ['--drafts'] : []),
+    ...(gaps === false ? ['--no-gaps'] : []),
   ]
 }
 
@@ -91,10 +100,15 @@ function commandOf(seed: number | string, options: DayOptions): string {
 
 function resultOf({ judge, story, figures, world }: Town, command: string): DayResult {
   const { verdicts, works, doubleWins } = judge
-  const [first] = verdicts
+  const stories = verdicts.map((verdict) => `${story.of(verdict)}\nreplay: ${command}`)
+  const overlaps = [...judge.leases.overlaps.values()]
+  const breaking = (...rules: Rule[]): number =>
+    new Set(rules.flatMap((rule) => [...(judge.cases.get(rule) ?? [])])).size
   return {
     rules: verdicts.map(({ rule }) => rule),
-    failure: first ? `${story.of(first)}\nreplay: ${command}` : null,
+    failure: stories[0] ?? null,
+    sentences: verdicts.map(({ rule, sentence }) => `${rule}: ${sentence.split('\n')[0]}`),
+    stories,
     story: story.whole,
     figures: {
       days: 1,
@@ -103,6 +117,13 @@ function resultOf({ judge, story, figures, world }: Town, command: string): DayR
       excused: works.filter(({ isExcused }) => isExcused).length,
       doubleWinsOfSaved: doubleWins.saved,
       doubleWinsOfUnsaved: doubleWins.unsaved,
+      lostSaved: breaking('undone', 'listed', 'missing'),
+      lostLocal: breaking('lost-local'),
+      listed: works.filter(({ isListed }) => isListed).length,
+      doubleHolds: overlaps.length,
+      doubleHoldsInPrice: overlaps.filter(({ isPriced }) => isPriced).length,
+      longestDoubleHold: Math.max(0, ...overlaps.map(({ from, until }) => until - from)),
+      convictions: Object.fromEntries([...judge.cases].map(([rule, { size }]) => [rule, size])),
       ...figures.counts,
     },
     hash: world.trace.hash,

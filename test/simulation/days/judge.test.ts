@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { runDay } from './day.js'
 import { Judge, type Witness } from './judge.js'
+import type { Hold } from './leases.js'
 import type { Saving } from './saving.js'
 import type { Kind, Screen, Work } from './work.js'
 
@@ -26,7 +27,8 @@ function court(drafts = false) {
     return work
   }
   const rules = (): string[] => judge.verdicts.map(({ rule }) => rule)
-  return { judge, open, show, call, rules, ann: open('Ann') }
+  const wait = (ms: number): number => (now += ms)
+  return { judge, open, show, call, rules, wait, ann: open('Ann') }
 }
 
 function storeOf(...works: Work[]): Screen {
@@ -111,10 +113,60 @@ describe('[X7] the judge', () => {
     expect(rules()).toEqual(expected)
   })
 
+  it.each([
+    ['a gap of 6 s', {}, ['lost-in-time']],
+    ['a longer gap', { ms: 6_100 }, []],
+    ['a gap in a room that is apart', { isWhole: false }, []],
+    ['a gap that closely follows another fault', { calmFor: 9_000 }, []],
+    ['a gap that another fault overlaps', { overlap: 'fault' }, []],
+    ['two gaps at once', { overlap: 'gap' }, []],
+    ['a gap that is long over', { after: 27_000 }, []],
+  ])('judges a lock or call that is lost after %s', (_, story, expected) => {
+    const { ms, isWhole, calmFor, overlap, after } = {
+      ms: 6_000,
+      isWhole: true,
+      calmFor: 10_000,
+      overlap: '',
+      after: 15_000,
+      ...story,
+    }
+    const { judge, rules, wait } = court()
+    judge.leases.disturbed(10_000)
+    wait(calmFor)
+    judge.leases.gapBegins('Ann goes offline', ms, isWhole)
+    if (overlap === 'fault') judge.leases.disturbed(3_000)
+    if (overlap === 'gap') judge.leases.gapBegins('Bea goes offline', 500, true)
+    wait(after)
+    expect([judge.leases.rejected('Bea: hold rejects'), rules()]).toEqual([expected.length > 0, expected])
+  })
+
+  it.each([
+    ['was never away', {}, ['held-twice']],
+    ['went away after its grant was saved', { away: 'after' }, ['held-twice']],
+    ['went away before its grant was saved', { away: 'before' }, []],
+    ['is not shown by the server', { away: 'after', isExcused: true }, []],
+    ['has another lock', { lock: 'till' }, []],
+  ])('judges two pages that read `held`, if the first one %s', (_, story, expected) => {
+    const { away, isExcused, lock } = { away: '', isExcused: false, lock: 'desk', ...story }
+    const { judge, show, call, rules, wait, ann } = court()
+    const first: Hold = { lock, page: 'Ann', browser: 'Ann', grantedAt: wait(1), ...(isExcused && { isExcused }) }
+    const write = call(ann, 'fenced', 'desk/1')
+    if (away === 'before') first.awayAt = wait(1)
+    wait(1)
+    show(ann, 'saved', storeOf(write))
+    if (away === 'after') first.awayAt = wait(1)
+    judge.leases.read([first])
+    expect(rules()).toEqual([])
+    judge.leases.read([first, { lock: 'desk', page: 'Bea', browser: 'Bea', grantedAt: wait(1) }])
+    expect(rules()).toEqual(expected)
+  })
+
   it('convicts a day in which pages always say "Saved", tells why, and repeats it', async () => {
-    const play = () => runDay(2, { savingOf: () => 'saved' })
+    const play = () => runDay(2, { savingOf: () => 'saved', gaps: false })
     const day = await play()
-    expect(day.failure).toMatch(/says "Saved" for (\w+) .*FAILED .*\1 .*replay: npm run soak -- --days --seed 2$/s)
+    expect(day.failure).toMatch(
+      /says "Saved" for (\w+) .*FAILED .*\1 .*replay: npm run soak -- --days --no-gaps --seed 2$/s,
+    )
     expect(await play()).toEqual(day)
   })
 })

@@ -1,4 +1,5 @@
 /** The checker of a day. It knows only what pages have shown through the public API, and when the network failed. */
+import { Leases } from './leases.js'
 import type { Saving } from './saving.js'
 import { describe, isOnList, isOnScreen, isWin, replaceableValue, rises, type Screen, type Work } from './work.js'
 
@@ -10,6 +11,8 @@ export type Rule =
   | 'stale'
   | 'lost-local'
   | 'own-key-listed'
+  | 'lost-in-time'
+  | 'held-twice'
   | 'stuck'
   | 'uncaught'
 
@@ -19,6 +22,8 @@ export interface Verdict {
   /** True ms. */
   readonly at: number
   readonly work?: Work | undefined
+  /** When its story begins, true ms. Default: with its work. */
+  readonly since?: number | undefined
 }
 
 /** What the judge remembers of one page. The times are true ms. */
@@ -56,6 +61,9 @@ const lag = { view: 1_000, game: 6_000 } as const
 export class Judge {
   /** The first of each rule, in the order of time. */
   readonly verdicts: Verdict[] = []
+  /** By rule, all that has broken it: pieces of work, or else the moments. */
+  readonly cases: Map<Rule, Set<Work | number>> = new Map()
+  readonly leases: Leases
   readonly works: Work[] = []
   /** Things that were won twice, by whether the first win was saved when the second call began. */
   readonly doubleWins = { saved: 0, unsaved: 0 }
@@ -65,11 +73,14 @@ export class Judge {
 
   constructor(options: JudgeOptions) {
     this.#options = options
+    this.leases = new Leases(this, options.now)
   }
 
-  convict(rule: Rule, sentence: string, work?: Work): void {
+  convict(rule: Rule, sentence: string, work?: Work, since?: number): void {
+    const at = this.#options.now()
+    this.cases.set(rule, (this.cases.get(rule) ?? new Set<Work | number>()).add(work ?? at))
     if (this.verdicts.some((verdict) => verdict.rule === rule)) return
-    this.verdicts.push({ rule, sentence, at: this.#options.now(), work })
+    this.verdicts.push({ rule, sentence, at, work, since })
   }
 
   /** X8: `saved` also covers the work of the browser's earlier visits. */

@@ -1,11 +1,18 @@
 /** What people do in a day: scenes in a random order, between a founding and an evening at which all meet. */
 import type { Prng } from '../../../src/simulation/doubles/prng.js'
+import { drawGapMs, Gaps } from './gaps.js'
+import { lease } from './leases.js'
 import type { Tab } from './tab.js'
 import type { Person, Town } from './town.js'
 import { type Kind, wins, writes } from './work.js'
 
 /** The scenes between the founding and the evening. With so few, a failure has a short story. */
 const sceneCount = 4
+/** What may stop a page in the two scenes around a gap. A lone page meets a newcomer mostly while it stands still. */
+const stops = {
+  alone: ['offline', 'silent', 'silent', 'blocked', 'blocked', 'lid', 'lid'],
+  company: ['offline', 'offline', 'offline', 'silent', 'silent', 'silent', 'blocked', 'lid'],
+} as const
 /** A person waits this long for a call, and for "Saved", ms. */
 const patience = { call: 2_500, saved: 12_000 } as const
 /** All pages have to say "Saved" within this time after the last fault, ms: twice the longest pause of a retry, and merges. */
@@ -16,7 +23,9 @@ const hour = 3_600_000
 
 export class Scenes {
   readonly #town: Town
-  readonly #prng: Prng
+  /** A scene around a gap has one of its own, so that it takes no draws from the others. */
+  #prng: Prng
+  readonly #gaps: Gaps | null
   /** All kinds once, and a few of them several times, so that people meet at the same keys. */
   readonly #kinds: readonly Kind[]
   readonly #people: readonly Person[]
@@ -24,8 +33,9 @@ export class Scenes {
   #last: Person | undefined
 
   /** The town's last person comes only at the very end. */
-  constructor(town: Town) {
+  constructor(town: Town, hasGaps: boolean) {
     this.#town = town
+    this.#gaps = hasGaps ? new Gaps(town) : null
     this.#prng = town.world.prng.fork('scenes')
     this.#people = town.people.slice(0, -1)
     const all = [...wins, ...writes]
@@ -36,8 +46,15 @@ export class Scenes {
   async play(): Promise<void> {
     const [town, prng] = [this.#town, this.#prng]
     const { absence, offline, reunion, company, tunnel, twoTabs, newPhone } = this
+    const places = town.world.prng.fork('places of gaps').shuffled(['alone', 'company', null, null] as const)
     await this.#found()
     for (let i = 0; i < sceneCount; i++) {
+      const setting = places[i]
+      if (this.#gaps && setting) {
+        this.#prng = town.world.prng.fork(`gap before scene ${i}`)
+        await this.#aroundGap(this.#gaps, setting)
+        this.#prng = prng
+      }
       const order = prng.shuffled(this.#people)
       const [first, second, ...rest] = new Set(this.#last && prng.chance(0.7) ? [this.#last, ...order] : order)
       if (prng.chance(0.2) && !town.hasOutage) this.#planOutage()
@@ -135,6 +152,58 @@ export class Scenes {
     return this.alone(person)
   }
 
+  /**
+   * One person keeps writing, mostly under a lock, alone or in company. She or another one has a gap, or shuts her lid.
+   * Meanwhile a second person may come, ask for that lock, and try for the same win.
+   */
+  async #aroundGap(gaps: Gaps, setting: keyof typeof stops): Promise<void> {
+    const [town, prng] = [this.#town, this.#prng]
+    const [writer, rival, ...rest] = prng.shuffled(this.#people)
+    if (!writer || !rival) return
+    const people = setting === 'alone' ? [writer] : [writer, rival, ...(prng.chance(0.5) ? rest : [])]
+    const victim = prng.chance(0.7) ? writer : prng.pick(people)
+    const gap = prng.pick(stops[setting])
+    const [ms, win, holds, rests] = [drawGapMs(prng), prng.pick(wins), prng.chance(0.8), prng.chance(0.25)]
+    const [comes, asks, competes] = [prng.chance(0.75), prng.chance(0.8), prng.chance(0.5)]
+    const [awaitsCalm, awaitsSaved, isSlow] = [prng.chance(0.85), prng.chance(0.8), prng.chance(0.15)]
+    const [gapAfter, rivalAfter] = [
+      prng.between(0, rests ? 7_000 : 2_000),
+      prng.between(0, ms) * prng.pick([0.1, 0.1, 1]),
+    ]
+    const tabs = await this.#gather(people)
+    const [tab] = tabs
+    if (!tab) return
+    if (awaitsCalm) await town.pass(2 * lease, () => town.judge.leases.isCalm && town.isRoomWhole)
+    await town.pass(lease, () => !tab.isBlocked)
+
+    let isOver = false
+    const before = town.judge.works.length
+    tab.sit({ holds, rests, isOver: () => isOver })
+    await town.pass(patience.call, () => !holds || tab.isHolding)
+    if (awaitsSaved) await town.pass(patience.call, () => town.judge.works.slice(before).some(({ savedAt }) => savedAt))
+    if (isSlow) gaps.slowDown(writer)
+    await town.pass(gapAfter)
+    if (gap === 'lid') town.sleep(victim)
+    else town.beginGap(victim, gap, ms)
+    await town.pass(rivalAfter)
+    const meets = (comes || people.includes(rival)) && victim !== rival
+    const second = meets ? this.#arrive(rival) : undefined
+    if (holds && asks && !second?.isBlocked)
+      second?.sit({ holds, rests: false, isOver: (seconds) => isOver && seconds > 0 })
+    if (competes) second?.begin(win)
+    if (competes && gap !== 'lid') victim.tabs[0]?.begin(win)
+    await town.pass(ms - rivalAfter)
+    if (gap === 'lid') town.show(victim)
+    if (competes && gap === 'lid') victim.tabs[0]?.begin(win)
+    await town.pass(patience.call)
+    isOver = true
+
+    const all = [...new Set([...people, ...(meets ? [rival] : [])])]
+    await town.pass(3 * lease, () => all.every(({ tabs }) => tabs.every(({ isBusy }) => !isBusy)))
+    await this.#part(all)
+    await this.#pause()
+  }
+
   async #found(): Promise<void> {
     for (const person of this.#people.slice(0, 2)) {
       const tab = this.#town.open(person)
@@ -149,7 +218,7 @@ export class Scenes {
   /** All come with a sound network. After they have gone, a newcomer reads the box. */
   async #evening(): Promise<void> {
     const town = this.#town
-    await town.pass(settledWithin, () => !town.hasOutage)
+    await town.pass(settledWithin, () => !town.hasOutage && (this.#gaps?.areOver ?? true))
     for (const people of [this.#people, town.people.slice(-1)]) {
       const isLast = people !== this.#people
       await this.#gather(people, isLast)
@@ -216,6 +285,7 @@ export class Scenes {
     for (let i = 0; i < count; i++) {
       const tab = this.#prng.pick(tabs)
       const { now } = this.#town.world
+      this.#gaps?.mayStrike(tabs.map(({ person }) => person))
       tab.begin(this.#prng.pick(this.#kinds))
       await this.#town.pass(mayWait, () => !tab.isBusy)
       mayWait = Math.max(300, mayWait - (this.#town.world.now - now))

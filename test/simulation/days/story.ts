@@ -32,9 +32,9 @@ export class Story {
   }
 
   /** What led to the verdict. It leaves out the work of other kinds. */
-  of({ rule, sentence, at, work }: Verdict): string {
+  of({ rule, sentence, at, work, since = work?.begunAt }: Verdict): string {
     const told = this.#lines.filter((line) => line.at <= at && (!line.work || line.work.kind === work?.kind))
-    const begin = work ? told.findIndex((line) => line.at >= work.begunAt) : told.length - lines.most / 2
+    const begin = since === undefined ? told.length - lines.most / 2 : told.findIndex((line) => line.at >= since)
     const shown = told.slice(Math.max(0, begin - lines.before)).map(textOf)
     const excess = shown.length - lines.most
     if (excess > 1) shown.splice(2 * lines.before, excess, `  (${excess} lines are left out)`)

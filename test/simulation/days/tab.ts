@@ -1,12 +1,13 @@
 /** One page of the app: it makes a person's calls, and shows the judge its screen. */
 import { Doc } from 'yjs'
-import { ComityError, type Room } from '../../../src/index.js'
+import { ComityError, type Lock, LockLostError, type Room } from '../../../src/index.js'
 import { type Replicated, replicate } from '../../../src/reducer/index.js'
 import type { Prng } from '../../../src/simulation/doubles/prng.js'
 import type { MemoryPage } from '../../../src/testing/page.js'
 import { ComityProvider } from '../../../src/yjs/index.js'
 import { type App, calls, documents } from './calls.js'
 import type { Witness } from './judge.js'
+import type { Hold } from './leases.js'
 import type { Saving } from './saving.js'
 import type { Person, Town } from './town.js'
 import { describe, isOnScreen, type Kind, type Screen, type Work } from './work.js'
@@ -15,6 +16,19 @@ import { describe, isOnScreen, type Kind, type Screen, type Work } from './work.
 const lookEvery = 250
 /** A page that is shown again has read the box after this long with a sound network, ms. */
 const readWithin = 6_000
+
+/** The time between two writes of a person who keeps writing, ms. */
+const writeEvery = 1_000
+
+/** How a person works for some seconds. */
+export interface Sitting {
+  /** She holds a lock meanwhile, and each second write has it as its fence. The others set her own key. */
+  readonly holds: boolean
+  /** She writes only at the beginning and at the end, so the room may become idle. */
+  readonly rests: boolean
+  /** Gets the number of seconds that she has sat. */
+  isOver(seconds: number): boolean
+}
 
 const rules = { initial: [] as string[], reduce: (moves: string[], move: string): string[] => [...moves, move] }
 
@@ -31,6 +45,10 @@ export class Tab {
   /** The promises `loaded` that have resolved. */
   readonly #loaded = new Set<Promise<unknown>>()
   readonly #providers = new Map<string, ComityProvider>()
+  readonly #holds = new Map<Lock, Hold>()
+  /** While the page is blocked, the calls that its person makes as soon as it runs again. */
+  #clicks: Kind[] | null = null
+  #sittings = 0
   #room: Room | undefined
   #readViews: () => Screen = () => ({})
   #game: Replicated<string[], string> | undefined
@@ -60,7 +78,15 @@ export class Tab {
   }
 
   get isBusy(): boolean {
-    return this.#waits.size > 0
+    return this.#waits.size > 0 || this.#sittings > 0 || Boolean(this.#clicks?.length)
+  }
+
+  get isBlocked(): boolean {
+    return this.#clicks !== null
+  }
+
+  get isHolding(): boolean {
+    return this.#holds.size > 0
   }
 
   get isReady(): boolean {
@@ -69,6 +95,76 @@ export class Tab {
 
   get saving(): Saving {
     return this.#saving
+  }
+
+  hasMember(other: Tab): boolean {
+    return this.#room?.members.current.some(({ peerId }) => peerId === other.#room?.peerId) ?? false
+  }
+
+  /** Stops the page's thread for so many ms while its worker runs, as `confirm()` does. */
+  block(ms: number): void {
+    const clicks: Kind[] = []
+    this.#clicks = clicks
+    this.#shownAt = null
+    this.page.thread.block()
+    this.#town.world.after(ms, 'block ends', () => {
+      this.#clicks = null
+      this.#witness.lacks.clear()
+      this.page.thread.unblock()
+      if (!this.isOpen || this.person.asleepSince !== null) return
+      this.#town.tell(`${this.name} runs again`)
+      // The code after `confirm()` runs before all tasks that have waited.
+      for (const kind of clicks) this.begin(kind)
+    })
+  }
+
+  /** The page loses its line, is blocked, or sleeps. */
+  goesAway(): void {
+    for (const hold of this.#holds.values()) hold.awayAt ??= this.#town.world.now
+  }
+
+  /** The holds that read `held`. Call it after each event while the page is awake. A long task can read them too. */
+  readHolds(): Hold[] {
+    if (!this.isHolding) return []
+    const town = this.#town
+    if (this.isBlocked || !town.isOnline(this.person)) this.goesAway()
+    const isExcused = town.doesBoxFail || !town.serverShows(this) || !town.couldKnow(this.person)
+    const held: Hold[] = []
+    for (const [lock, hold] of this.#holds) {
+      const { state } = lock
+      if (isExcused) hold.isExcused = true
+      if (state === 'held') held.push(hold)
+      else if (state !== 'unsure') this.#holds.delete(lock)
+    }
+    return held
+  }
+
+  /** Begins some seconds of writes, and does not wait for them. */
+  sit({ holds, rests, isOver }: Sitting): void {
+    const town = this.#town
+    const write = async (lock?: Lock): Promise<void> => {
+      const writes: Promise<void>[] = []
+      for (let seconds = 0; !lock?.signal.aborted; seconds++) {
+        const isLast = isOver(seconds)
+        if (!rests || seconds === 0 || isLast)
+          writes.push(this.#call(lock && seconds % 2 === 0 ? 'fenced' : 'own', lock))
+        if (isLast) break
+        await this.page.thread.sleep(writeEvery)
+      }
+      await Promise.all(writes)
+    }
+    const hold = async (lock: Lock): Promise<void> => {
+      town.tell(`${this.name} gets the lock ${lock.name}`)
+      this.#watch(lock)
+      lock.addEventListener('statechange', ({ detail }) => town.tell(`${this.name}: its lock is ${detail.state}`))
+      await write(lock)
+    }
+    town.tell(`${this.name} ${holds ? 'asks for the lock desk' : 'begins to set its own key'}`)
+    this.#sittings += 1
+    this.#joined
+      .then((room) => (holds ? room.locks.request('desk', hold) : write()))
+      .catch((error) => this.#rejected('hold', error))
+      .finally(() => this.#sittings--)
   }
 
   /** The page has become visible, or its device has woken. */
@@ -84,6 +180,12 @@ export class Tab {
 
   /** Begins a call, and does not wait for it. */
   begin(kind: Kind): void {
+    if (this.#clicks) this.#clicks.push(kind)
+    else void this.#call(kind)
+  }
+
+  /** Resolves when the call has settled. */
+  #call(kind: Kind, fence?: Lock): Promise<void> {
     const { judge, world } = this.#town
     const { person } = this
     const work: Work = {
@@ -96,9 +198,9 @@ export class Tab {
     const couldKnow = this.#town.couldKnow(person)
     judge.works.push(work)
     this.#waits.set(work, 0)
-    this.#joined
+    return this.#joined
       .then(async (room) => {
-        const isDone = await calls[kind](this.#appOf(room), work)
+        const isDone = await calls[kind](this.#appOf(room, fence), work)
         const took = ((world.now - work.begunAt) / 1_000).toFixed(1)
         this.#town.tell(`${this.name} ${isDone ? 'has done' : 'is refused'} ${describe(work)} after ${took} s`, work)
         if (isDone) judge.done(this.#witness, work, couldKnow && this.#town.knowsAt(person, work.begunAt))
@@ -182,9 +284,11 @@ export class Tab {
     }
   }
 
-  #appOf(room: Room): App {
+  #appOf(room: Room, fence: Lock | undefined): App {
     return {
       room,
+      fence,
+      holds: (lock) => this.#watch(lock),
       person: this.person.name,
       prng: this.#prng,
       works: this.#town.judge.works,
@@ -192,6 +296,11 @@ export class Tab {
       game: () => this.#openGame(room),
       document: (name) => this.#openDocument(room, name),
     }
+  }
+
+  #watch(lock: Lock): void {
+    const { browser } = this.person
+    this.#holds.set(lock, { lock: lock.name, page: this.name, browser, grantedAt: this.#town.world.now })
   }
 
   #openGame(room: Room): Replicated<string[], string> {
@@ -219,8 +328,12 @@ export class Tab {
   }
 
   #rejected(call: string, error: unknown, work?: Work): void {
-    this.#town.tell(`${this.name}: ${work?.id ?? ''} (${call}) rejects with ${error}`, work)
-    if (error instanceof ComityError) this.#town.figures.rejected(`${call}: ${error.code}`)
-    else this.#town.judge.convict('uncaught', `${this.name}: ${call} rejects with ${(error as Error)?.stack}`, work)
+    const { judge, figures } = this.#town
+    const reason = error instanceof LockLostError ? ` (${error.reason})` : ''
+    const what = `${this.name}: ${work ? `${work.id} (${call})` : call} rejects with`
+    this.#town.tell(`${what} ${error}`, work)
+    if (error instanceof ComityError)
+      figures.rejected(`${call}: ${error.code}${reason}`, judge.leases.rejected(`${what} ${error.name}${reason}`, work))
+    else judge.convict('uncaught', `${this.name}: ${call} rejects with ${(error as Error)?.stack}`, work)
   }
 }

@@ -2,10 +2,12 @@
 import type { JoinOptions, Room } from '../../../src/index.js'
 import type { Line } from '../../../src/simulation/doubles/device.js'
 import { settled } from '../../../src/simulation/doubles/macrotask.js'
-import type { World } from '../../../src/simulation/doubles/world.js'
+import type { Planned, World } from '../../../src/simulation/doubles/world.js'
 import { Doubles } from '../../../src/testing/doubles.js'
 import { CallFigures } from './figures.js'
+import type { Gap } from './gaps.js'
 import { Judge } from './judge.js'
+import { lease } from './leases.js'
 import type { Saving } from './saving.js'
 import { Story } from './story.js'
 import { Tab } from './tab.js'
@@ -23,6 +25,8 @@ export interface Person {
   asleepSince: number | null
   /** From this time on her open pages have had the time and the network to learn of all saved work. */
   knowsFrom: number
+  /** The end of a short gap in her line. */
+  gapEnd: Planned | null
 }
 
 export type Outage = 'stopped' | 'behind-dead-proxy' | 'failing box'
@@ -42,6 +46,10 @@ const visitAfter = 20_000
 const boxAwaitedFor = 15_000
 /** A failed read is at most this long before the merge that it has let through, ms. */
 const readBeforeMerge = 3_000
+/** A page that has opened or woken counts as a fault of the room for this long, ms: as long as it looks for the others. */
+const arrivesWithin = 3_000
+
+const changes = { up: 'has a network again', offline: 'goes offline', silent: 'loses all packets' } as const
 
 export class Town {
   readonly world: World
@@ -72,11 +80,22 @@ export class Town {
     this.doubles.warn = (text) => world.note(text)
     this.people = names.map((name) => {
       this.doubles.internet.device(this.doubles.idOf(name)).countsSleep = prng.chance(0.5)
-      return { name, browser: name, tabs: [], pages: 0, works: 0, asleepSince: null, knowsFrom: 0 }
+      return { name, browser: name, tabs: [], pages: 0, works: 0, asleepSince: null, knowsFrom: 0, gapEnd: null }
     })
     world.check(() => {
       for (const { tabs } of this.people) for (const tab of tabs) if (tab.page.thread === world.active) tab.follow()
+      this.judge.leases.read(this.#running.flatMap((tab) => tab.readHolds()).sort((a, b) => a.grantedAt - b.grantedAt))
     })
+  }
+
+  /** Whether all pages that run are online and ready, and have each other as members. */
+  get isRoomWhole(): boolean {
+    const tabs = this.#running
+    return tabs.every((tab) => this.isOnline(tab.person) && tab.isReady && tabs.every((other) => tab.hasMember(other)))
+  }
+
+  get #running(): Tab[] {
+    return this.people.flatMap(({ tabs, asleepSince }) => (asleepSince === null ? tabs : []))
   }
 
   /** True during any outage, and a moment after it. */
@@ -104,6 +123,11 @@ export class Town {
     return this.doubles.internet.serves(this.doubles.idOf(name))
   }
 
+  /** Whether the server lists this page. It does so for at least 20 s after the page's last packet. */
+  serverShows({ page }: Tab): boolean {
+    return [...this.doubles.internet.seats].some(({ socket }) => socket.page === page.thread)
+  }
+
   couldKnow(person: Person): boolean {
     return (this.#isStrict || this.isOnline(person)) && this.knowsAt(person, this.world.now)
   }
@@ -118,6 +142,7 @@ export class Town {
     const tab = new Tab(this, person, `${person.name}'s page ${++person.pages}`, opensAll)
     person.tabs.push(tab)
     this.tell(`${tab.name} opens`)
+    this.judge.leases.disturbed(arrivesWithin)
     return tab
   }
 
@@ -125,22 +150,46 @@ export class Town {
     const { person } = tab
     tab.look()
     this.tell(`${tab.name} ${how}, while it says "${tab.saving}"`)
+    this.judge.leases.disturbed(lease)
     if (how === 'is closed') tab.page.close()
     else tab.page.crash()
     person.tabs = person.tabs.filter((one) => one !== tab)
   }
 
+  /** A short gap runs to its end if the line is to be up. Otherwise this line takes its place. */
   setLine(person: Person, line: Line): void {
-    if (line === this.#lineOf(person)) return
-    const what = { up: 'has a network again', offline: 'goes offline', silent: 'loses all packets' }[line]
-    this.tell(`${person.name} ${what}`)
-    this.doubles.setLine(person.name, line)
-    person.knowsFrom = line === 'up' ? this.world.now + foundWithin : Number.POSITIVE_INFINITY
+    if (line === (person.gapEnd ? 'up' : this.#lineOf(person))) return
+    person.gapEnd?.cancel()
+    person.gapEnd = null
+    this.tell(`${person.name} ${changes[line]}`)
+    this.judge.leases.disturbed(lease)
+    this.#changeLine(person, line)
+  }
+
+  /** Takes her line, or blocks her first page, for so many ms. Does nothing unless that page runs and has its line. */
+  beginGap(person: Person, gap: Gap, ms: number): void {
+    const [tab] = person.tabs
+    if (!tab || tab.isBlocked || person.asleepSince !== null || this.#lineOf(person) !== 'up') return
+    const text = `${gap === 'blocked' ? `${tab.name} is blocked` : `${person.name} ${changes[gap]}`} for ${ms / 1_000} s`
+    this.figures.gapBegan(this.judge.leases.gapBegins(text, ms, this.isRoomWhole))
+    this.tell(text)
+    if (gap === 'blocked') {
+      this.#disturb(person, this.world.now + ms)
+      tab.block(ms)
+      return
+    }
+    this.#changeLine(person, gap)
+    person.gapEnd = this.world.after(ms, 'gap ends', () => {
+      person.gapEnd = null
+      this.tell(`${person.name} ${changes.up}`)
+      this.#changeLine(person, 'up')
+    })
   }
 
   /** `frozen`: the browser also announces that it will stop the pages. */
   hide({ name, tabs }: Person, frozen: boolean): void {
     this.tell(`${name} hides the app${frozen ? ', and her browser freezes it' : ''}`)
+    this.judge.leases.disturbed(arrivesWithin)
     for (const { page } of tabs) page.setCondition({ visible: false, phone: true, frozen })
   }
 
@@ -148,6 +197,8 @@ export class Town {
     this.tell(
       `${person.name}'s phone sleeps, while it says ${person.tabs.map(({ saving }) => `"${saving}"`).join(' and ')}`,
     )
+    this.judge.leases.disturbed(lease)
+    for (const tab of person.tabs) tab.goesAway()
     this.doubles.setAsleep(person.name, true)
     person.asleepSince = this.world.now
   }
@@ -158,6 +209,7 @@ export class Town {
     if (tabs.length > 0) this.tell(`${name} ${asleepSince === null ? 'looks at' : 'wakes'} her phone`)
     this.doubles.setAsleep(name, false)
     person.asleepSince = null
+    if (asleepSince !== null) this.judge.leases.disturbed(arrivesWithin)
     if (asleepSince !== null && this.world.now - asleepSince >= visitAfter) this.#beginVisit(person)
     else if (asleepSince !== null) this.#disturb(person, this.world.now)
     for (const tab of tabs) {
@@ -184,9 +236,15 @@ export class Town {
     }
     this.#outage = { kind, until }
     if (kind === 'failing box' && ms >= boxAwaitedFor - readBeforeMerge) this.#boxReadFrom = until + foundWithin
+    this.judge.leases.disturbed(ms + lease)
     set(true)
     this.world.after(ms, 'outage ends', () => set(false))
     for (const person of this.people) this.#disturb(person, until)
+  }
+
+  #changeLine(person: Person, line: Line): void {
+    this.doubles.setLine(person.name, line)
+    person.knowsFrom = line === 'up' ? this.world.now + foundWithin : Number.POSITIVE_INFINITY
   }
 
   /** A visit that begins with a network reads the box first. */

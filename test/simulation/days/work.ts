@@ -6,7 +6,8 @@ export const wins = ['seat', 'booking', 'ticket', 'token', 'phase'] as const
 /** The calls that a page may make without the others (X10). */
 export const writes = ['note', 'deletion', 'own', 'shared', 'list', 'edit', 'variable', 'move', 'text'] as const
 
-export type Kind = (typeof wins)[number] | (typeof writes)[number]
+/** `fenced` is a write under a lock that its page holds for some seconds. */
+export type Kind = (typeof wins)[number] | (typeof writes)[number] | 'fenced'
 
 /** The times are true ms. */
 export interface Work {
