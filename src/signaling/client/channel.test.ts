@@ -219,6 +219,25 @@ describe('a connection', () => {
     expect(platform.sockets).toHaveLength(2)
   })
 
+  it('gives a pong and a dial more time once a pong has been slow, and tells that it waits', () => {
+    const { platform, client, types } = start()
+    platform.last.enter()
+    client.kick()
+    platform.advance(3_000)
+    expect(client.isAsking).toBe(true)
+    platform.last.receive({ type: 'pong' })
+    expect(client.isAsking).toBe(false)
+    client.kick()
+    platform.advance(8_999)
+    expect(types()).toEqual(['up'])
+    platform.advance(101)
+    expect([types(), client.isAsking]).toEqual([['up', 'down'], true])
+    platform.advance(15_000)
+    client.kick()
+    platform.last.enter()
+    expect([types(), platform.sockets.length]).toEqual([['up', 'down', 'up'], 2])
+  })
+
   it('enters again with the last server id, and registers again as existing', async () => {
     const { platform, client } = start()
     platform.last.enter(null, 's1')

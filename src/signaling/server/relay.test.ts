@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { pongMs, relayPauseMs, relaySilenceMs } from '../client/dial-times.js'
+import { relayPauseMs, relaySilenceMs } from '../client/dial-times.js'
 import { type RoutedPacket, writePacket } from '../packet.js'
 import { closeCodes } from '../protocol.js'
 import { Bench, FakePlatform, Inbox, TestClient } from '../test-kit.js'
@@ -153,7 +153,7 @@ it('pauses the relay after a refusal for the quota, while signaling goes on', ()
 it.each([
   [80, 1_000],
   [600, 1_800],
-  [4_000, pongMs],
+  [4_000, 12_000],
 ])('at a round trip of %i ms a probed socket is lost after %i ms', (rttMs, limitMs) => {
   const { client, socket, platform } = withClock(rttMs)
   client.kick()
