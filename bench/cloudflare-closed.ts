@@ -2,12 +2,16 @@
 import { writeFileSync } from 'node:fs'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Room } from '../src/index.js'
 import { Bench, enterMessage, type RawClient } from '../src/signaling/test-kit.js'
 import { setup } from '../test/cloudflare/app.js'
 import { type LinkKind, People } from '../test/cloudflare/people.js'
 import { type Counts, Workerd } from '../test/cloudflare/workerd.js'
 import type { Table } from './result.js'
 import { median } from './samples.js'
+
+/** The page's own, which the bench's copy of the app makes global. */
+declare const room: Room
 
 const seconds = Number(process.argv[2])
 /** The time between two keys, ms: 60 words a minute. */
@@ -20,7 +24,7 @@ const counted = ['requests', 'messages', 'rowsWritten', 'rowsRead'] as const sat
 /** The counts of the meeting, and those of an hour after it. */
 async function measureUse(
   link: LinkKind | 'alone',
-  use: 'idle' | 'typing',
+  use: 'idle' | 'typing' | 'locking',
 ): Promise<Record<'meeting' | 'hour', string[]>> {
   const [workerd, people] = [await new Workerd().start(), new People()]
   const [ada] = link === 'alone' ? [await people.open(workerd.origin)] : await people.meet(workerd.origin, link)
@@ -30,6 +34,7 @@ async function measureUse(
   const began = performance.now()
   for (let at = keyMs; at <= seconds * 1_000; at += keyMs) {
     if (use === 'typing') await ada.keyboard.type('a')
+    if (use === 'locking') await ada.evaluate(() => room.locks.request('bench', () => {}))
     await sleep(Math.max(0, began + at - performance.now()))
   }
   const after = await workerd.counts()
@@ -82,6 +87,8 @@ const uses = await Promise.all([
   // A visible page that votes alone pings signaling every 2 s.
   measureUse('alone', 'idle'),
   measureUse('alone', 'typing'),
+  // Such a page also lists its box before a decision.
+  measureUse('alone', 'locking'),
 ])
 const quotas: Table = {
   head: [

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { everyNth, isThorough } from '../../test/thorough.js'
+import { everyNth } from '../../test/thorough.js'
 import type { Waiting } from '../client/page/waiting/waiting.js'
 import { editKey } from '../client/store/edit.js'
 import { observeSaving } from './index.js'
@@ -254,19 +254,22 @@ describe('[X7][X10] a late pong is no outage', () => {
     await until(() => savingOf(ann) === 'saved', 120_000)
   })
 
-  it.each(isThorough ? [0, 300, 600] : [0])("a pair's round trip jumps to 3 s, %i ms after a write", async (after) => {
+  const jumps = [0, 300, 600].flatMap((after) => [1_500, 2_000].map((lag) => [2 * lag, after] as const))
+  it.each(everyNth(jumps, 3))("a pair's round trip jumps to %i ms, %i ms after a write", async (trip, after) => {
     const { people, ann, ben, doubles, network, done, eachSecond, until } = await together(2)
-    const lock = await done(ben.room.locks.acquire('plan'))
+    const [lock, lag] = [await done(ben.room.locks.acquire('plan')), trip / 2]
     const resets: unknown[] = []
     for (const { room } of people) room.addEventListener('reset', ({ detail }) => resets.push(detail.cause))
     const writers = people.map(({ room }) => eachSecond((n) => room.store.set(room.user, n)))
     await network.advance(2_000 + after)
-    for (const room of doubles.rooms.values()) room.ether.slowDown(ann.room.peerId, ben.room.peerId, 1_500)
-    for (const name of ['ann', 'ben']) doubles.internet.device(doubles.idOf(name)).lag = 1_500
-    doubles.mailbox.delay = () => 1_500
+    for (const room of doubles.rooms.values()) room.ether.slowDown(ann.room.peerId, ben.room.peerId, lag)
+    for (const name of ['ann', 'ben']) doubles.internet.device(doubles.idOf(name)).lag = lag
+    doubles.mailbox.delay = () => lag
     await network.advance(40_000)
     const results = await Promise.all(writers.map((stop) => stop()))
-    expect([lock.state, resets, results.flatMap(({ rejected }) => rejected)]).toEqual(['held', [], []])
+    expect([lock.signal.aborted, resets, results.flatMap(({ rejected }) => rejected)]).toEqual([false, [], []])
+    // A follower's confirmation takes two round trips, so at 4 s its lock is unsure between two of them.
+    await until(() => lock.state === 'held', trip > 3_000 ? 10_000 : 0)
     await until(() => people.every((one) => savingOf(one) === 'saved'))
   })
 })
@@ -282,11 +285,8 @@ describe('[X10] a lone page decides on fresh data', () => {
       if (how.startsWith('holds')) await done(ann.room.locks.acquire('plan'))
       await network.settle()
       const thread = threadOf(trip, 'ann')
-      if (how.endsWith('confirm()')) {
-        thread.block()
-        // A blocked page answers no offer and no probe.
-        network.partition(['ann'])
-      } else {
+      if (how.endsWith('confirm()')) thread.block()
+      else {
         doubles.pages[0]?.setCondition({ visible: false, phone: false, frozen: false })
         doubles.setLine('ann', 'silent')
       }
@@ -294,7 +294,6 @@ describe('[X10] a lone page decides on fresh data', () => {
       expect(await done(takeSeat(ben))).toBe(true)
       await ben.saved()
       await ben.crash()
-      network.heal()
       doubles.setLine('ann', 'up')
       const hers = takeSeat(ann)
       thread.unblock()
@@ -306,29 +305,33 @@ describe('[X10] a lone page decides on fresh data', () => {
     },
   )
 
-  it.each(['her lid is shut', 'her line is silent'])('a newcomer asks for her lock while %s for 4.5 s', async (how) => {
-    const { ann, doubles, network, done, open } = await together(1)
-    const locks = [await done(ann.room.locks.acquire('plan'))]
-    await network.settle()
-    let mostHolders = 0
-    const device = doubles.internet.device(doubles.idOf('ann'))
-    doubles.world.check(() => {
-      const held = locks.filter(({ state }, i) => state === 'held' && !(i === 0 && device.isAsleep))
-      mostHolders = Math.max(mostHolders, held.length)
-    })
-    const setAway = (isAway: boolean) =>
-      how.includes('lid') ? doubles.setAsleep('ann', isAway) : doubles.setLine('ann', isAway ? 'silent' : 'up')
-    setAway(true)
-    const back = doubles.world.now + 4_500
-    const ben = await open('ben')
-    const asked = ben.room.locks.acquire('plan').then((lock) => locks.push(lock))
-    await network.advance(back - doubles.world.now)
-    setAway(false)
-    await network.advance(15_000)
-    expect(locks.map(({ state }) => state)).toEqual(['held'])
-    await done(Promise.all([locks[0]?.release(), asked]))
-    expect(mostHolders).toBe(1)
-  })
+  it.each(['her lid is shut', 'her line is silent'])(
+    'a newcomer asks for her lock while %s, and goes on',
+    async (how) => {
+      const { ann, doubles, network, done, open, until } = await together(1)
+      const locks = [await done(ann.room.locks.acquire('plan'))]
+      await network.settle()
+      let mostHolders = 0
+      const device = doubles.internet.device(doubles.idOf('ann'))
+      doubles.world.check(() => {
+        const held = locks.filter(({ state }, i) => state === 'held' && !(i === 0 && device.isAsleep))
+        mostHolders = Math.max(mostHolders, held.length)
+      })
+      const setAway = (isAway: boolean) =>
+        how.includes('lid') ? doubles.setAsleep('ann', isAway) : doubles.setLine('ann', isAway ? 'silent' : 'up')
+      setAway(true)
+      const ben = await open('ben')
+      const asked = ben.room.locks.acquire('plan').then((lock) => locks.push(lock))
+      await until(() => ben.room.status === 'ready')
+      await network.advance(500)
+      setAway(false)
+      await network.advance(15_000)
+      // A sleeper keeps her session in the newcomer's fork. A page that has led meanwhile merges.
+      expect(locks.map(({ state }) => state)).toEqual(how.includes('lid') ? ['held'] : ['lost', 'held'])
+      await done(Promise.all([locks[0]?.release(), asked]))
+      expect(mostHolders).toBe(1)
+    },
+  )
 
   it('a loop of decisions lists the box once in 2 s at most, and its calls keep their order', async () => {
     const { ann, doubles, network, done, timeOf } = await together(1)

@@ -91,8 +91,10 @@ export class TestRoom implements Stage {
     const { world, latency, internet } = surroundings
     const isRealistic = (): boolean => internet.isRealisticIn(this)
     const isConnected = ({ browser }: Station): boolean => internet.device(browser).isConnected
+    // The page answers offers, and not its worker.
+    const isBusy = ({ page }: { page: Thread }): boolean => page.isBlocked && internet.isRealisticIn(this)
     const hasSignaling = ({ thread }: Station): boolean =>
-      [...internet.sockets].every((socket) => socket.worker !== thread || socket.works)
+      [...internet.sockets].every((socket) => socket.worker !== thread || (socket.works && !isBusy(socket)))
     this.name = name
     this.world = world
     this.ether = new Ether(world, {

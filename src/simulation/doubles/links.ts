@@ -70,7 +70,10 @@ export function overSocket(caller: Caller, links: PageLinks, ...opening: Paramet
     const asked = dialed.filter((id) => !isHeard(id))
     if (asked.length === 0) return null
     const answering = (): OpenPage[] =>
-      present().filter((other) => socket.works && !other.thread.isFrozen && asked.includes(other.peer.peerId))
+      present().filter(
+        (other) =>
+          socket.works && !other.thread.isFrozen && !other.thread.isBlocked && asked.includes(other.peer.peerId),
+      )
     const member = (): OpenPage | undefined => answering().find((other) => other.peer.members.length > 0)
     await page.sleep(4 * internet.latency)
     if (!member() && answering().length < asked.length)

@@ -3,14 +3,15 @@ import { expect, it } from 'vitest'
 import { isThorough } from '../../thorough.js'
 import { type DayOptions, runDay } from './day.js'
 
-/** The days of a couple for each date. One takes about 2.5 s of CPU time, so all fit into two minutes of one core. */
-const daysInCi = 20
+/** The days of a couple for each date. One takes about 4.5 s of CPU time with gaps and 3 s without, so all fit into two minutes. */
+const daysInCi = 16
 /** `npm run test:all` runs so many with `'2027-02'`. */
 const daysIfThorough = 100
 /** The number of files `days-N.test.ts`. Vitest gives each file to one worker. */
 const parts = 3
 
-const first: DayOptions = { defaults: '2027-01', party: 2 }
+/** Without a witness, a lone holder in a gap goes on reading `held`. */
+const first: DayOptions = { defaults: '2027-01', party: 2, gaps: false }
 const second: DayOptions = { defaults: '2027-02', party: 2, drafts: true }
 const seedsOf = (length: number): number[] => Array.from({ length }, (_, i) => 1001 + i)
 
