@@ -118,6 +118,19 @@ describe('[X10] a lease is a lease', () => {
     },
   )
 
+  it('the only voter loses packets for 6 s, while a hidden phone writes', async () => {
+    const { people, ann, doubles, network, gap, eachSecond, done, until } = await together(2)
+    doubles.pages[1]?.setCondition({ visible: false, phone: true, frozen: false })
+    await until(() => ann.room.members.current.some(({ role }) => role === 'learner'))
+    const lock = await done(ann.room.locks.acquire('plan'))
+    const writers = people.map(({ room }) => eachSecond((n) => room.store.set(room.user, n)))
+    await network.advance(1_500)
+    await gap('ann', 'silent', 6_000)
+    await network.advance(10_000)
+    const results = await Promise.all(writers.map((stop) => stop()))
+    expect([lock.state, results.flatMap(({ rejected }) => rejected)]).toEqual(['held', []])
+  })
+
   it("a holder's write is saving while her lease runs, and then reaches her disk", async () => {
     const { ben, network, done, timeOf, until } = await together(3)
     const lock = await done(ben.room.locks.acquire('plan'))

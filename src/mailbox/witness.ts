@@ -156,6 +156,7 @@ export class Witness {
     const isUnseenTab = ({ peerId, link }: MemberRecord): boolean =>
       link === 'broadcast' && !found.shown.includes(peerId)
     const hasCalls = connection.isWanted || connection.predictions.isWaiting || this.#gate.wantsDraft
+    const voters = peer.members.filter(({ role }) => role === 'voter')
     const needsDisk = peer.isIdle || (!connection.isVisible && connection.predictions.isWaiting)
     return {
       ...{ now, isReady, isAnswered, state: this.#state, lostAt: this.#lostAt },
@@ -170,6 +171,7 @@ export class Witness {
       hasCompany: company.length > 0,
       hasVoters: company.some(({ role }) => role === 'voter'),
       followsUnseenTab: isFirstOnline && company.length === 0 && found.others.some(isUnseenTab),
+      followsSoleVoter: voters.length === 1 && voters.every(({ peerId }) => found.shown.includes(peerId)),
       needsOthers: this.#abroad.some(({ role }) => role === 'voter'),
       group: this.#group?.state ?? null,
       hasForked: status?.history !== this.#history || now < this.#retryAt,

@@ -9,7 +9,7 @@ const sound: WitnessFacts = {
   ...{ isAnswered: true, isReady: true, hasRead: true, isActive: true, hasRoom: true },
   ...{ hasCompany: true, hasVoters: true, needsOthers: true },
   ...{ knowsKeeper: false, isSilent: false, isUnsure: false, isVisit: false, isAsking: false, isOffline: false },
-  ...{ hearsMajority: false, followsUnseenTab: false, hasForked: false },
+  ...{ hearsMajority: false, followsUnseenTab: false, followsSoleVoter: false, hasForked: false },
   ...{ wantsDraft: false, mayFound: false, keepsLease: false },
 }
 const alone = { hasCompany: false, hasVoters: false, needsOthers: false }
@@ -36,6 +36,7 @@ const table: [string, Partial<WitnessFacts>, string][] = [
   ['a fork was just refused', { ...lost, retryAt: now + 1 }, 'none'],
   ['the server may lack peers', { ...lost, isUnsure: true }, 'at-start: wait'],
   ['her own line has just returned', { ...lost, changedAt: now - 2_999 }, 'others-may-be-back: wait'],
+  ['the only voter is silent', { ...lost, followsSoleVoter: true, lostAt: now - 4_999 }, 'voter-may-be-back: wait'],
   ['the voters hear each other', { ...lost, ...slow }, 'slow-line: wait'],
   ['they do so without signaling', { ...lost, ...slow, ...silent }, 'at-rest: wait'],
   ['they have elected no leader for 15 s', { ...lost, ...slow, lostAt: now - 15_000 }, 'majority-gone: fork'],

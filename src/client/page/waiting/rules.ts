@@ -130,6 +130,8 @@ function passes({ isBehind, isReadTrusted, now, since }: VisitFacts): boolean {
 
 /** A group that has worked without the server drafts after this long without a majority, ms. A merge would need new links. */
 const groupWaits = 15_000
+/** The only voter writes on in a gap, so any fork would end its holds. It gets this much longer, ms: with the probes, a gap of 6 s and a dial. */
+const soleVoterWithin = 5_000
 /** A page replaces its silent dials for this long after it has lost signaling, ms: the default lease. */
 const dialsOftenFor = 10_000
 /** The network hears of a lost majority this much later than these rules do, ms. It probes only the members that it doubts. */
@@ -167,6 +169,8 @@ export interface WitnessFacts {
   readonly hasVoters: boolean
   /** The room has become ready through another tab that signaling does not show. That tab's history may be a draft. */
   readonly followsUnseenTab: boolean
+  /** The only voter is another page, and signaling shows it. */
+  readonly followsSoleVoter: boolean
   /** A member in another browser votes, whether or not it is connected. */
   readonly needsOthers: boolean
   /** Since signaling is silent: whether a round trip to a majority is `asked` for, or has `answered`. */
@@ -224,6 +228,7 @@ export const witnessRules: readonly Rule<WitnessFacts, WitnessStep>[] = [
   { name: 'votes-alone', when: (f) => !f.hasVoters && f.now >= f.pingAt, step: 'ping' },
   { name: 'at-start', when: (f) => f.isVisit || f.isUnsure, step: 'wait' },
   { name: 'others-may-be-back', when: (f) => f.now < f.changedAt + answerWithin, step: 'wait' },
+  { name: 'voter-may-be-back', when: (f) => f.followsSoleVoter && f.now < f.lostAt + soleVoterWithin, step: 'wait' },
   { name: 'majority-gone', when: (f) => f.now >= Math.max(f.retryAt, f.lostAt + doubtedAfter), step: 'fork' },
 ]
 
