@@ -11,17 +11,36 @@ import { stoppable } from '../browser/stoppable.js'
 import { expect } from '../tools/desk.js'
 
 /** The address of the bridge that joins the cables. The server listens there. */
-export const hubAddress = '198.51.100.1'
+const hubAddress = '198.51.100.1'
 
 // Before this module adds interfaces of its own.
 assertClosed()
 
-function shell(script: string): void {
-  execFileSync('sh', ['-ec', `PATH="$PATH:/usr/sbin:/sbin"\n${script}`])
+function shell(script: string): string {
+  return execFileSync('sh', ['-ec', `PATH="$PATH:/usr/sbin:/sbin"\n${script}`], { encoding: 'utf8' })
 }
 
-export function createHub(): void {
-  shell(`ip link add hub type bridge; ip address add ${hubAddress}/24 dev hub; ip link set hub up`)
+/** The bridge has a MAC address and a port of its own. Otherwise a cut of one cable would take its address or its carrier. */
+function createHub(): void {
+  shell(`ip link add hub address 02:00:00:00:00:01 type bridge
+    ip link add spare0 type veth peer name spare1
+    ip link set spare0 master hub up
+    ip link set spare1 up
+    ip address add ${hubAddress}/24 dev hub
+    ip link set hub up`)
+}
+
+/** Creates the bridge, and runs `comity serve` there with mailboxes, for `dist` in the folder. Resolves with the app's address. */
+export async function serveAtHub(folder: string, comity: string): Promise<string> {
+  createHub()
+  const serve = ['serve', 'dist', '--host', hubAddress, '--port', '8443', '--mailbox', '.mailbox']
+  const env = { ...process.env, XDG_STATE_HOME: join(folder, '.state') }
+  const server = spawn(process.execPath, [comity, ...serve], { cwd: folder, env, stdio: ['ignore', 'pipe', 'inherit'] })
+  let printed = ''
+  server.stdout.on('data', (chunk) => (printed += chunk))
+  const origin = `https://${hubAddress}:8443`
+  await expect.poll(() => printed, { intervals: [50] }).toContain(origin)
+  return `${origin}/`
 }
 
 let lastNumber = 1
@@ -33,10 +52,14 @@ export class Phone {
   page!: Page
   readonly #folder: string
   readonly #number = ++lastNumber
+  readonly #program: string
   readonly #cabled: Promise<void>
+  /** Runs the command that follows it in the phone's namespace. */
+  #inside = ''
 
   /** The profile is a new folder in `parent`. The phone's processes end with the closed namespace. */
-  constructor(parent: string) {
+  constructor(parent: string, program = ensureChromium().path) {
+    this.#program = program
     this.#folder = mkdtempSync(join(parent, 'phone-'))
     this.#cabled = this.#layCable()
   }
@@ -46,7 +69,7 @@ export class Phone {
     await this.#cabled
     const context = await chromium.launchPersistentContext(join(this.#folder, 'profile'), {
       executablePath: join(this.#folder, 'chromium.sh'),
-      env: { ...process.env, CHROMIUM_PATH: ensureChromium().path },
+      env: { ...process.env, CHROMIUM_PATH: this.#program },
       args: [...chromiumArgs, '--no-proxy-server', '--disable-features=WebRtcHideLocalIpsWithMdns'],
       ignoreHTTPSErrors: true,
     })
@@ -62,6 +85,18 @@ export class Phone {
 
   mend(): void {
     shell(`ip link set cable${this.#number} master hub`)
+  }
+
+  /** Limits the speed at which the phone sends, with a queue of 200 ms. A burst has 8 ms of it, or two packets. */
+  limitUpload(kbit: number): void {
+    shell(
+      `${this.#inside} tc qdisc replace dev eth0 root tbf rate ${kbit}kbit burst ${Math.max(3_000, kbit)} latency 200ms`,
+    )
+  }
+
+  /** The bytes that the phone has put on its cable, with those that a cut has dropped. */
+  get sentBytes(): number {
+    return JSON.parse(shell(`ip -json -statistics link show cable${this.#number}`))[0].stats64.rx.bytes
   }
 
   /** SIGKILL for the whole browser. */
@@ -81,6 +116,7 @@ export class Phone {
     const holder = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec sleep infinity'])
     await once(holder.stdout, 'data')
     const [cable, inside] = [`cable${this.#number}`, `nsenter --net=/proc/${holder.pid}/ns/net`]
+    this.#inside = inside
     // The cable gets no IPv6 address. That would come late, and Chromium ends its requests when an address changes.
     shell(`ip link add ${cable} type veth peer name eth0 netns ${holder.pid}
       ip link set ${cable} master hub up

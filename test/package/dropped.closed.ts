@@ -1,17 +1,15 @@
 /** People use the React starter while packets are dropped. The arguments are the built app's folder and its `comity`. */
-import { spawn } from 'node:child_process'
-import { join } from 'node:path'
 import process from 'node:process'
 import type { Room } from '../../src/index.js'
 import { isThorough } from '../thorough.js'
 import { expect } from '../tools/desk.js'
-import { createHub, hubAddress, Phone } from './dropped-phone.js'
+import { Phone, serveAtHub } from './dropped-phone.js'
 
 /** The page's own, which the test's copy of the app makes global. */
 declare const room: Room
 
 const [folder = '', comity = ''] = process.argv.slice(2)
-const url = `https://${hubAddress}:8443/`
+const url = await serveAtHub(folder, comity)
 
 const storeOf = ({ page }: Phone) =>
   page.evaluate(async () => Object.fromEntries((await room.store.entries('')).map(({ key, value }) => [key, value])))
@@ -99,16 +97,6 @@ async function workOffline(ann: Phone, ben: Phone): Promise<void> {
   expect(await storeOf(ann)).toEqual(all)
   await expect(ann.page.getByRole('alert')).toHaveCount(0)
 }
-
-createHub()
-const serve = ['serve', 'dist', '--host', hubAddress, '--port', '8443', '--mailbox', '.mailbox']
-const env = { ...process.env, XDG_STATE_HOME: join(folder, '.state') }
-let printed = ''
-spawn(process.execPath, [comity, ...serve], { cwd: folder, env, stdio: ['ignore', 'pipe', 'inherit'] }).stdout.on(
-  'data',
-  (chunk) => (printed += chunk),
-)
-await expect.poll(() => printed).toContain(url.slice(0, -1))
 
 const [ann, ben] = (await meet(2)) as [Phone, Phone]
 await vanish([ann], [ben], 'the leader of two vanishes')
