@@ -5,7 +5,7 @@ export type Story = Readonly<
   | { kind: 'stalls'; count: number }
   | { kind: 'upload'; bytes: number; kbit: number }
   | { kind: 'dialog'; benLeaves: boolean }
-  | { kind: 'newRoom'; gap: Gap; until: 'local' | 'ready' }
+  | { kind: 'newRoom'; gap: Gap; until: 'local' | 'ready'; isWorkerSlow?: boolean }
 >
 
 /** That of the page which has the gap. */

@@ -189,9 +189,20 @@ async function dialog({ benLeaves }: Of<'dialog'>): Promise<void> {
   expect(await ann.page.evaluate(async () => (await window.room.store.get('seat'))?.value)).toBe('Ben')
 }
 
-async function newRoom({ gap, until }: Of<'newRoom'>): Promise<void> {
+/** Runs in a page. Its workers start a second later, as on a slow phone. */
+function slowDownWorkers(): void {
+  globalThis.Worker = class extends Worker {
+    readonly started = new Promise((resolve) => setTimeout(resolve, 1_000))
+    override postMessage(message: unknown, transfer?: unknown): void {
+      void this.started.then(() => super.postMessage(message, transfer as Transferable[]))
+    }
+  }
+}
+
+async function newRoom({ gap, until, isWorkerSlow }: Of<'newRoom'>): Promise<void> {
   const ann = new Person(folder, 'Ann')
   await ann.open(url)
+  if (isWorkerSlow) await ann.page.evaluate(slowDownWorkers)
   await ann.beginGap(gap)
   const { waited, startup } = await ann.page.evaluate(async (until) => {
     const start = performance.now()

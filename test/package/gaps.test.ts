@@ -45,11 +45,13 @@ function addDialog(benLeaves: boolean): void {
   }
 }
 
-function addNewRoom(gap: Gap, until: 'local' | 'ready'): void {
-  stories[`[X10] a new room opens soon while the line is ${gap}, with until: '${until}'`] = {
+function addNewRoom(gap: Gap, until: 'local' | 'ready', isWorkerSlow = false): void {
+  const worker = isWorkerSlow ? ' and a slow worker' : ''
+  stories[`[X10] a new room opens soon while the line is ${gap}, with until: '${until}'${worker}`] = {
     kind: 'newRoom',
     gap,
     until,
+    isWorkerSlow,
   }
 }
 
@@ -59,6 +61,7 @@ addStalls(2)
 addUpload(1_000_000, 250)
 addDialog(false)
 addNewRoom('dropped', 'local')
+addNewRoom('offline', 'ready', true)
 
 if (isThorough) {
   addHolders(2, 'follower', ['dropped', 6_000])
@@ -68,10 +71,11 @@ if (isThorough) {
   addDialog(true)
   addNewRoom('dropped', 'ready')
   addNewRoom('offline', 'local')
-  for (const role of ['leader', 'follower'] as const)
-    for (const gap of ['offline', 'dropped'] as const) addHolders(2, role, [gap, 1_000], [gap, 4_000], [gap, 6_000])
-  addHolders(3, 'leader', ['offline', 1_000], ['offline', 4_000], ['offline', 6_000])
-  for (const gap of ['offline', 'dropped'] as const) addHolders(3, 'follower', [gap, 1_000], [gap, 4_000], [gap, 6_000])
+  addNewRoom('offline', 'ready')
+  for (const count of [2, 3])
+    for (const role of ['leader', 'follower'] as const)
+      for (const gap of ['offline', 'dropped'] as const)
+        addHolders(count, role, [gap, 1_000], [gap, 4_000], [gap, 6_000])
 }
 
 describe('with the four options', () => {
