@@ -131,6 +131,29 @@ describe('[X10] a lease is a lease', () => {
     expect([lock.state, results.flatMap(({ rejected }) => rejected)]).toEqual(['held', []])
   })
 
+  it('her probes are lost with her socket, and she does not go on by their silence', async () => {
+    const trip = await together(3)
+    const { ann, ben, people, doubles, network, done, gap, until } = trip
+    const lock = await done(ann.room.locks.acquire('plan'))
+    const [{ ether } = expect.unreachable()] = doubles.rooms.values()
+    for (const { room } of people.slice(1)) {
+      ether.block(ann.room.peerId, room.peerId, false)
+      ether.block(room.peerId, ann.room.peerId, false)
+    }
+    await ben.set('note', 1)
+    await ben.saved()
+    await until(() => ann.room.status === 'no-quorum')
+    const others = ['ben', 'cat'].map((name) => threadOf(trip, name))
+    for (const thread of others) thread.block()
+    await network.advance(600)
+    await gap('ann', 'offline', 100)
+    await network.advance(2_200)
+    for (const thread of others) thread.unblock()
+    ether.heal()
+    await network.advance(10_000)
+    expect(lock.state).toBe('held')
+  })
+
   it("a holder's write is saving while her lease runs, and then reaches her disk", async () => {
     const { ben, network, done, timeOf, until } = await together(3)
     const lock = await done(ben.room.locks.acquire('plan'))

@@ -229,7 +229,7 @@ export class Opening implements VisitStart {
   /** Lets the worker compare its log with the copies, and takes the step that follows. */
   async #compare(start: Start, facts: VisitFacts): Promise<void> {
     const { peer, surroundings, links } = this.#parts
-    const { read } = start
+    const [{ read }, { changedAt }] = [start, this.#outage.look()]
     const isValid = (): boolean =>
       start === this.#start && read === start.read && read.view === this.#viewOf(start, surroundings())
     const follow = (mayFork: boolean): Promise<boolean | null> =>
@@ -250,7 +250,7 @@ export class Opening implements VisitStart {
       peer.recover('never').catch(() => {})
     } else if (step !== 'fork-copy') return
     else if (await links()?.reasonAgainstFork()) start.probeAt = this.#now + probeEvery
-    else if (isValid()) {
+    else if (isValid() && this.#outage.look().changedAt === changedAt) {
       start.hasForked = true
       if (this.#events.hasWitness) this.#silent = surroundings().shown.filter((id) => !this.#linked.includes(id))
       await follow(true)

@@ -41,6 +41,11 @@ export class Outage {
     this.#lateAt = null
   }
 
+  /** Signaling has answered on a new connection. The loss of the last one may have fallen between two looks. */
+  answered(): void {
+    this.#changedAt = this.#now
+  }
+
   look(): Line {
     const [{ answer, hasIdentity }, now, isOffline] = [this.#parts.surroundings(), this.#now, this.#isOffline()]
     const hasGone = isOffline && this.#wasOnline

@@ -87,6 +87,7 @@ export class PageMailbox implements OpenMailbox {
         this.#witness?.begun(hasSlept)
       },
       answered: () => {
+        this.#outage.answered()
         this.#witness?.look()
         // The page may have been offline for another page's whole visit.
         this.#wantsRead ||= this.#reader.visit.stage === 'applied' && this.#sender.isChosen

@@ -177,7 +177,8 @@ export class Witness {
       hasForked: status?.history !== this.#history || now < this.#retryAt,
       isActive: !peer.isIdle && (connection.isVisible || connection.isWaiting),
       wantsDraft: hasCalls || (!this.#wasReady && !peer.isIdle),
-      mayFound: this.#mayFound,
+      // Until the worker runs, no look-up is under way that a founding could skip.
+      mayFound: found.hasIdentity && this.#mayFound,
       keepsLease: this.isCutOff && !needsDisk && this.#gate.keepsLease,
     }
   }
@@ -246,22 +247,27 @@ export class Witness {
   /** A draft sends no probes. A page that turns out to be cut off during its probes may need no draft. */
   async #forkLog(): Promise<void> {
     const { peer, links } = this.#parts
-    const isNeedless = (): boolean => this.isCutOff || awaitsElection(this.#facts())
-    if (!this.isCutOff && ((await links()?.reasonAgainstFork()) || (await this.#followsBox()) || isNeedless())) return
+    const { changedAt } = this.#outage.look()
+    // Probes that went out on a socket that was lost since then prove nothing.
+    const isVoid = (): boolean => {
+      const facts = this.#facts()
+      return facts.state !== 'sure' || facts.changedAt !== changedAt || awaitsElection(facts)
+    }
+    if (!this.isCutOff && ((await links()?.reasonAgainstFork()) || (await this.#followsBox(isVoid)) || isVoid())) return
     await peer.connection.call(ownFork)
   }
 
   /** X7: the vanished majority may have saved what this peer's log lacks. Resolves with true if the page goes on from that copy. */
-  async #followsBox(): Promise<boolean | null> {
+  async #followsBox(isVoid: () => boolean): Promise<boolean | null> {
     const { connection } = this.#parts.peer
-    if (this.isCutOff) return false
+    if (isVoid()) return false
     await new Promise<void>((resolve) => {
       const timer = connection.clock.after(failingFor, resolve)
       this.#stopReading = () => resolve(timer.cancel())
       void this.#reader.read().then(this.#stopReading)
     })
     await this.#reader.take()
-    return !this.isCutOff && connection.call({ type: 'mail.follow', consistency: 'local', mayFork: true })
+    return !isVoid() && connection.call({ type: 'mail.follow', consistency: 'local', mayFork: true })
   }
 
   #lookLater(): void {
