@@ -1,5 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
+import type { AnswerTo } from '../machine/answers.js'
 import {
   barrierNameMax,
   barrierTimeMax,
@@ -10,6 +11,7 @@ import {
 } from '../machine/barrier/limits.js'
 import type { Verdict } from '../machine/barrier/state.js'
 import type { BarrierRecord } from '../machine/barrier/view.js'
+import { openRound, type Round } from '../shared/round.js'
 import { decodeValue, type Value } from '../shared/value.js'
 import { checkCount, checkDuration, checkEnd, checkInteger, checkText, typeOf } from './arguments.js'
 import { PartyLostError, type PermitLossReason } from './errors.js'
@@ -189,7 +191,8 @@ export interface Barrier<S = undefined, V = Value> {
   /**
    * Arrives once, without joining. Resolves when the phase has passed. Rejects as `join` and
    * `arrive` do, and with `OutcomeUnknownError` if this peer's session ended before the result
-   * arrived. A peer that comes within `timeout` after a threshold has passed without it gets that
+   * arrived. With `count: 'users'` the call outlives an outage and a merge, and rejects only if its
+   * phase has gone on without it. A peer that comes within `timeout` after a threshold has passed without it gets that
    * verdict at once, with `late: true`. With `count: 'users'` a second call while the first one
    * waits is the same arrival, and its options are ignored.
    */
@@ -207,7 +210,7 @@ interface PhaseOptions {
 
 /** A call of `wait()` that further calls of its page share. */
 interface OpenWait {
-  readonly verdict: Promise<Verdict & { readonly late: boolean; readonly next: { readonly token: number } }>
+  readonly verdict: Promise<AnswerTo<'barrier.wait'>>
   readonly signal: AbortSignal | undefined
 }
 
@@ -256,11 +259,15 @@ export class RoomBarrier<S, V> implements Barrier<S, V> {
     const waits = command.count ? this.#scope.once('barrier waits', () => new Map<string, OpenWait>()) : null
     let open = waits?.get(this.name)
     if (!open || open.signal?.aborted) {
-      open = { verdict: answerOf(this.#scope, { command, bounds }), signal: bounds.signal }
+      const shown = command.count && this.#shown.get(this.name)
+      open = { verdict: answerOf(this.#scope, { command, bounds, shown }), signal: bounds.signal }
       waits?.set(this.name, open)
     }
     try {
       const verdict = await open.verdict
+      // The view follows the answer, and the app may vote again before that.
+      if ((this.#shown.get(this.name)?.phase ?? Infinity) <= verdict.phase)
+        this.#shown.set(this.name, openRound({ phase: verdict.phase + 1, last: verdict }))
       return passedOf({ seed: verdict.next.token, ...verdict }, this.#stage(verdict.phase))
     } finally {
       if (waits?.get(this.name) === open) waits.delete(this.name)
@@ -272,14 +279,23 @@ export class RoomBarrier<S, V> implements Barrier<S, V> {
     const lastOf = memoize((last?: BarrierRecord['last']) =>
       last ? passedOf<S, V>(last, this.#stage(last.phase)) : null,
     )
-    return observePart(this.#scope, 'barrier', this.name, (record: BarrierRecord | null) => ({
+    const show = (record: BarrierRecord | null): BarrierView<S, V> => ({
       phase: record?.phase ?? 1,
       stage: this.#stage(record?.phase ?? 1),
       parties: record?.parties ?? [],
       last: lastOf(record?.last),
       endsAt:
         record && record.endsAt !== null ? connection.leaseClock.localTimeOf(record.endsAt, record.clusterTime) : null,
-    }))
+    })
+    return observePart(this.#scope, 'barrier', this.name, show, (record) => {
+      if (record === undefined) this.#shown.delete(this.name)
+      else this.#shown.set(this.name, openRound(record))
+    })
+  }
+
+  /** The open round of each barrier of which this handle has a loaded view. */
+  get #shown(): Map<string, Round> {
+    return this.#scope.once('barrier rounds', () => new Map())
   }
 
   #asked() {

@@ -10,6 +10,7 @@ import type { LinkKind } from '../network/link.js'
 import type { Incarnation, PeerId } from '../raft/entry.js'
 import type { Failure } from '../shared/failure.js'
 import type { Instant } from '../shared/instant.js'
+import type { Round } from '../shared/round.js'
 import type { ImportPlan, NamedValues } from './backup.js'
 import type { ChannelNews, ChannelNotice } from './channels.js'
 import type { InspectionValue, InspectionWatch } from './inspection.js'
@@ -180,9 +181,15 @@ export type Notice =
   /**
    * A command that may have to wait, of the kind `hold` or `verdict` (`machine/define.ts`). Events
    * with the same handle tell the result. `isEarly`: a vote waits in the page's line, and comes again. The host only
-   * notes its phase (S16).
+   * notes its phase (S16). `round`: the only one for which that vote may count (S12).
    */
-  | { readonly type: 'request'; readonly handle: LockHandle; readonly command: Command; readonly isEarly?: true }
+  | {
+      readonly type: 'request'
+      readonly handle: LockHandle
+      readonly command: Command
+      readonly isEarly?: true
+      readonly round?: Round
+    }
   /** A command of the kind `about`. `of` is the request whose hold it is about. */
   | {
       readonly type: 'about'
@@ -287,6 +294,8 @@ export type HostEvent =
   | ({ readonly type: 'lock.revoked'; readonly handle: LockHandle } & Recall)
   /** The request waits in the queue. */
   | { readonly type: 'queued'; readonly handle: LockHandle }
+  /** A user's vote is meant for this round. The page names it to its next host (S12). */
+  | { readonly type: 'round'; readonly handle: LockHandle; readonly round: Round }
   /**
    * The request is answered. If `isHeld`, it holds something from now on. Else this is its last
    * event. The page shows `views` first (S13).

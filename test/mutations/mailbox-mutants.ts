@@ -231,4 +231,12 @@ export const mailboxMutants: readonly RoomMutant[] = [
       "  if ((bytes[0] ?? 0) > copyVersion) return 'newer'\n  try {\n    const packed = await crypto.subtle.decrypt",
     cites: ['X1'],
   },
+  {
+    file: 'host/page/arrival.ts',
+    tests: story('merged-votes', 'of the same number'),
+    name: "a vote counts for the other history's phase of its number",
+    find: '(after === open.after ||',
+    replace: '(true ||',
+    cites: ['S12'],
+  },
 ]

@@ -169,7 +169,7 @@ const semaphores: readonly RoomMutant[] = [
   {
     ...pageRequests,
     name: 'a verdict that this host has missed is asked for again, and counts for the next one',
-    find: "if (request.kind === 'verdict' && !isSeen) {",
+    find: "if (request.kind === 'verdict' && !isSeen && !request.arrival?.isVote) {",
     replace: "if (request.kind === 'verdict' && !request.number && !isSeen) {",
     cites: ['API'],
   },

@@ -6,20 +6,28 @@ import { memoize } from '../unchanged.js'
 /**
  * Observes one named item of a primitive, for a user interface. `show` makes the value from the
  * record of the machine, which is null while the item does not exist. The value gets `isLive`.
+ * `follow` gets each record before the subscribers do, and undefined when the watch ends.
  */
 export function observePart<R, T extends object>(
   scope: Scope,
   primitive: string,
   name: string,
   show: (record: R | null) => T,
+  follow?: (record?: R | null) => void,
 ): Loadable<T> {
   const shown = memoize(show)
   const marked = memoize(({ view, isLive }: { readonly view: unknown; readonly isLive?: boolean }) =>
     withLiveness({ ...shown(view as R | null) }, scope, isLive),
   )
-  return scope.observe<T>(`${primitive} ${name}`, marked({ view: null }), (value) =>
-    scope.connection.watch({ type: 'part', primitive, name, live: true }, (told) => {
-      if (told.type === 'part') value.set(marked(told))
-    }),
-  )
+  return scope.observe<T>(`${primitive} ${name}`, marked({ view: null }), (value) => {
+    const stop = scope.connection.watch({ type: 'part', primitive, name, live: true }, (told) => {
+      if (told.type !== 'part') return
+      follow?.(told.view as R | null)
+      value.set(marked(told))
+    })
+    return () => {
+      stop()
+      follow?.()
+    }
+  })
 }

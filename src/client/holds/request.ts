@@ -6,6 +6,7 @@ import type { AboutCommand, HostEvent } from '../../contract/messages.js'
 import type { AnswerTo } from '../../machine/answers.js'
 import type { Command } from '../../machine/command.js'
 import type { Outcome, Recall } from '../../machine/outcome.js'
+import type { Round } from '../../shared/round.js'
 import { isWriteLost } from '../../shared/storage-fault.js'
 import { errorOf, withUnknownOutcome } from '../error-of.js'
 import { ComityError, OutcomeUnknownError, RoomLeftError } from '../errors.js'
@@ -20,7 +21,7 @@ import type { LockCount } from './metrics.js'
 export type Loss = Extract<HostEvent, { type: 'lost' }>['reason'] | 'reset'
 
 /** The events of the host that belong to a request. */
-export type RequestEvent = Extract<HostEvent, { type: 'queued' | 'answered' | 'lost' | 'lock.revoked' }>
+export type RequestEvent = Extract<HostEvent, { type: 'queued' | 'round' | 'answered' | 'lost' | 'lock.revoked' }>
 
 /** What is asked, and how long it may take. `K` is the type of the command. */
 export interface RequestOptions<K extends Command['type']> {
@@ -41,6 +42,8 @@ export interface RequestOptions<K extends Command['type']> {
   readonly lease?: number
   /** Withdraws the request, where a release of its handle would not do that. */
   readonly undo?: () => void
+  /** For a user's vote: the round that the page shows. It applies if no host hears of the vote at its call (S12). */
+  readonly shown?: Round | undefined
 }
 
 /** The callbacks of a request. Either `answered` or `failed` is called, once. */
@@ -82,6 +85,8 @@ export class Request<K extends Command['type']> {
   #isCounted = false
   /** What it asks for or holds. A task has its name from the grant on. */
   #names: readonly string[]
+  /** The only round for which a user's vote may count in a later host. */
+  #round: Round | undefined
 
   /** Throws if the page has left the room or the signal has aborted. */
   constructor(scope: Scope, options: RequestOptions<K>, listener: RequestListener<AnswerTo<K>>) {
@@ -101,6 +106,7 @@ export class Request<K extends Command['type']> {
       this.#isSent = true
       connection.notify({ type: 'request', handle: this.#handle, command, isEarly: true })
     }
+    if (!this.#isSent) this.#round = options.shown
     this.#stopScope = scope.whenLeft(() => this.#leave())
     const late = (timeout: number) => {
       listener.count?.('timeouts')
@@ -185,6 +191,7 @@ export class Request<K extends Command['type']> {
     else if (event.type === 'lost') this.lose(event.reason, event.name)
     else if (event.type === 'lock.revoked') this.#recalled(event)
     else if (this.#phase !== 'waiting') return
+    else if (event.type === 'round') this.#round = event.round
     else if (event.type === 'queued') {
       this.#countWait()
       this.#listener.queued?.()
@@ -221,9 +228,11 @@ export class Request<K extends Command['type']> {
 
   /**
    * The host has gone, and another one will come. A request for a verdict fails: the old host may
-   * have received its verdict, and a second request would count for the next one.
+   * have received its verdict, and a second request would count for the next one. A user's vote
+   * goes on after a merge, since it names its round.
    */
-  detached(error: ComityError): void {
+  detached(error: ComityError, reason: 'left' | 'reset'): void {
+    if (reason === 'reset' && isVote(this.#options.command)) return
     if (this.#phase === 'waiting' && this.#isSent && this.#isVerdict) this.fail(error)
   }
 
@@ -253,7 +262,9 @@ export class Request<K extends Command['type']> {
     this.#isDeferred ||= connection.calls.defers(command, claim, () => this.#resume())
     if (!connection.attached || this.#isDeferred) return
     this.#isSent = true
-    if (of === undefined) connection.notify({ type: 'request', handle, command: command as Command })
+    const round = this.#round
+    if (of === undefined)
+      connection.notify({ type: 'request', handle, command: command as Command, ...(round && { round }) })
     else connection.notify({ type: 'about', handle, of, command: command as AboutCommand })
   }
 
@@ -335,6 +346,10 @@ export class Request<K extends Command['type']> {
     this.#endWait()
     this.#stopScope()
   }
+}
+
+function isVote(command: Command | AboutCommand): unknown {
+  return command.type === 'barrier.wait' && command.count
 }
 
 /** The error of a holder whose lock was stolen, as in Web Locks. */

@@ -3,15 +3,21 @@
  * `barrier.arrive` does. So a wait that could land in a later phase is sent as a party that joins,
  * arrives and is released after the verdict. The first two commands travel together.
  */
+import type { LockHandle } from '../../contract/messages.js'
 import type { BarrierCommand } from '../../machine/barrier/commands.js'
 import type { Barrier, Barriers, Seat } from '../../machine/barrier/state.js'
 import type { Outcome } from '../../machine/outcome.js'
 import { longestLease } from '../../machine/session/view.js'
 import { userOf } from '../../machine/state.js'
+import { openRound, type Round } from '../../shared/round.js'
+import { isSameBytes } from '../../shared/same-bytes.js'
 import type { HostContext } from '../context.js'
 import type { OwnSession, SubmitOptions } from './session.js'
 
 type Wait = Extract<BarrierCommand, { type: 'barrier.wait' }>
+
+/** Stands for the seed of a phase that has not passed yet. No seed is negative. */
+const notDrawn = -1
 
 /** A late arrival, which counts for no phase and makes an absent party due. The first phase has no such command. */
 export function comeBack({ phase }: Barrier, { request }: Seat): BarrierCommand {
@@ -22,26 +28,48 @@ export class Arrival {
   readonly #context: HostContext
   readonly #session: OwnSession
   readonly #wait: Wait
-  /** The phase for which the page has made the call. */
-  #phase: number
+  readonly #handle: LockHandle
+  /** The round for which the page has made the call. Undefined until `note`. */
+  #round: Round | undefined
+  /** The page has named that round, so it may be one of another history. */
+  readonly #isGiven: boolean
   /** Hears the answer to `barrier.join`. Null while no such command stands for the wait. */
   #joined: SubmitOptions['settle'] | null = null
   /** The number of that command in the present session. */
   party: number | null = null
 
-  constructor(context: HostContext, session: OwnSession, wait: Wait) {
+  constructor(context: HostContext, session: OwnSession, wait: Wait, handle: LockHandle, round?: Round) {
     this.#context = context
     this.#session = session
     this.#wait = wait
-    this.#phase = this.#openPhase
+    this.#handle = handle
+    this.#round = round
+    this.#isGiven = round !== undefined
+  }
+
+  /** Whether the room counts the wait once, however often it is sent for its round. */
+  get isVote(): boolean {
+    return this.#wait.count !== undefined
+  }
+
+  /** Returns the round of the wait. If it has none yet, that is the open one. */
+  note(): Round {
+    return this.#round ?? this.#tie(openRound(this.#barrier))
+  }
+
+  #tie(round: Round): Round {
+    if (this.isVote && (round.phase !== this.#round?.phase || round.after !== this.#round.after))
+      this.#context.emit({ type: 'round', handle: this.#handle, round })
+    this.#round = round
+    return round
   }
 
   get #barrier(): Barrier | undefined {
     return (this.#context.machine.parts.get('barrier') as Barriers).get(this.#wait.name)
   }
 
-  get #openPhase(): number {
-    return this.#barrier?.phase ?? 1
+  get #phase(): number {
+    return this.note().phase
   }
 
   /** The name of this page in a verdict. */
@@ -59,20 +87,32 @@ export class Arrival {
     })
   }
 
-  /** The room has queued the command with that number. Its seat says for which phase. */
+  /** The command with that number waits in the room. Its seat says for which round. */
   queued(number: number | null): void {
     const seat = this.#barrier?.seats.find(({ session, request }) => session === this.#session.id && request === number)
-    if (seat) this.#phase = this.#openPhase + Number(seat.at === 'next')
+    const open = openRound(this.#barrier)
+    if (seat) this.#tie(seat.at === 'next' ? { phase: open.phase + 1, after: notDrawn } : open)
   }
 
   /** Submits commands that count for the phase of this wait, or not at all. Needs an open session. */
   submit(options: SubmitOptions): void {
+    const [{ phase, after }, open] = [this.note(), openRound(this.#barrier)]
+    const isOpen = phase === open.phase && (after === open.after || (after === notDrawn && !this.#isGiven))
     const stragglers = this.#barrier?.stragglers
     // The room answers a straggler with the verdict that it has missed.
     if (stragglers && ![...stragglers.verdict.arrived, ...stragglers.told].includes(this.#name))
       this.#session.submit(this.#wait, options)
-    else if (this.#phase !== this.#openPhase) options.settle(this.#missed())
-    else this.#joinAndArrive(options)
+    else if (isOpen) this.#joinAndArrive(options)
+    else options.settle(this.#counted() ?? this.#missed())
+  }
+
+  /** The last verdict, if it has the phase of this vote, its user and its value. */
+  #counted(): Outcome | null {
+    const [barrier, name, { value }] = [this.#barrier, this.#name, this.#wait]
+    if (!this.isVote || barrier?.last?.phase !== this.#phase || !barrier.last.arrived.includes(name)) return null
+    const { last, phase, token } = barrier
+    if (value && !last.values?.some((one) => one.name === name && isSameBytes(one.value, value))) return null
+    return { type: 'barrier.passed', ...last, late: false, next: { phase, token } }
   }
 
   /** Ends the party that `submit` has made, and its arrival with it. */
@@ -122,7 +162,10 @@ export class Arrival {
   /** The code is the one that callers of `wait()` handle after any outage. */
   #missed(): Outcome {
     const name = JSON.stringify(this.#wait.name.slice(0, 100))
-    const message = `phase ${this.#phase} of the barrier ${name} went on without this arrival, which counts for no other phase`
+    // The room keeps only its last verdict.
+    const isUnknown = (this.#barrier?.phase ?? 1) > this.#phase + 1
+    const how = isUnknown ? 'with or without' : 'without'
+    const message = `phase ${this.#phase} of the barrier ${name} went on ${how} this arrival, which counts for no other phase`
     return { type: 'failed', failure: { code: 'outcome-unknown', message } }
   }
 }

@@ -14,6 +14,8 @@ import { Arrival } from './arrival.js'
 import { type OwnSession, type SubmitOptions, unknownOutcome } from './session.js'
 import type { Views } from './watches.js'
 
+type Asked = Extract<Notice, { type: 'request' }>
+
 interface Request {
   readonly handle: LockHandle
   readonly command: Command
@@ -52,10 +54,11 @@ export class PageRequests {
   }
 
   /** `isShown`: the page has a view of the barrier at which the command waits. */
-  ask({ handle, command, isEarly }: Extract<Notice, { type: 'request' }>, isShown = false): void {
+  ask(asked: Asked, isShown = false): void {
+    const { handle } = asked
     const early = this.#early.get(handle)
     if (!early) {
-      this.#begin(handle, command, null, isShown, isEarly)
+      this.#begin(asked, null, isShown)
       return
     }
     this.#early.delete(handle)
@@ -72,7 +75,7 @@ export class PageRequests {
     // A downgrade cancels a waiting upgrade, which must not be sent again.
     const upgrade = command.type === 'lock.downgrade' && this.#upgradeOf(hold.number, command.name)
     if (upgrade) this.#forget(upgrade)
-    this.#begin(handle, { ...command, request: hold.number } as Command, of)
+    this.#begin({ type: 'request', handle, command: { ...command, request: hold.number } as Command }, of)
   }
 
   /** Changes the command itself, because the session repeats that object too. */
@@ -124,6 +127,9 @@ export class PageRequests {
 
   happened(events: readonly MachineEvent[]): void {
     for (const event of events) {
+      // A vote that waits for the next phase learns the seed before it.
+      if (event.type === 'changed' && event.primitive === 'barrier')
+        for (const { arrival, number } of this.#byNumber.values()) arrival?.queued(number)
       if (!('request' in event) || event.session !== this.#session.id) continue
       const upgrade = event.type === 'answered' ? event.upgrade : undefined
       const request =
@@ -197,16 +203,17 @@ export class PageRequests {
     return this.#requests.get(request.handle) === request
   }
 
-  #begin(handle: LockHandle, command: Command, of: LockHandle | null, isShown = false, isEarly = false): void {
+  #begin({ handle, command, isEarly, round }: Asked, of: LockHandle | null, isShown = false): void {
     const hasPhase = command.type === 'barrier.wait' && (command.value || command.count)
     const request: Request = {
       ...{ handle, command, kind: traitsOf(command).kind, of, number: null, state: 'asked' },
       names: new Set('names' in command ? command.names : 'name' in command ? [command.name] : []),
-      arrival: hasPhase ? new Arrival(this.#context, this.#session, command) : null,
+      arrival: hasPhase ? new Arrival(this.#context, this.#session, command, handle, round) : null,
       settle: (result) => this.#settled(request, result),
     }
     const session = this.#session.id
-    const isTied = session === null ? isShown : request.arrival?.isExpected(this.#byNumber)
+    const isTied = round !== undefined || (session === null ? isShown : request.arrival?.isExpected(this.#byNumber))
+    if (session !== null || isShown) request.arrival?.note()
     if (isEarly) {
       this.#early.set(handle, isTied ? { request } : { request, session })
       return
@@ -223,6 +230,7 @@ export class PageRequests {
       exempt: true,
       numbered: (number) => {
         request.number = number
+        arrival?.note()
         if (this.#isPresent(request)) this.#byNumber.set(number, request)
       },
       // `sessionEnded` sends an arrival again.
@@ -237,9 +245,10 @@ export class PageRequests {
   /**
    * Sends a waiting request again. A verdict that this host may have missed is not repeated: an
    * arrival would count for the next phase of the barrier, for which the page has done nothing yet.
+   * A user's vote is tied to its round instead.
    */
   #askAgain(request: Request, isSeen: boolean): void {
-    if (request.kind === 'verdict' && !isSeen) {
+    if (request.kind === 'verdict' && !isSeen && !request.arrival?.isVote) {
       const failure = unknownOutcome(this.#session.id, 'this peer has missed a part of the log')
       this.#answer(request, { type: 'failed', failure })
       return

@@ -231,7 +231,7 @@ export class RoomConnection {
       code: 'outcome-unknown',
       message: `${why} before the answer came: the call may or may not take effect`,
     }
-    for (const request of this.requests) request.detached(errorOf(failure))
+    for (const request of this.requests) request.detached(errorOf(failure), reason)
     if (reason === 'reset') this.#dropTraces()
     const waiting = [...this.#waiting.values()]
     this.#waiting.clear()
@@ -422,6 +422,7 @@ export class RoomConnection {
         this.#show(event.views, event.written)
         break
       case 'queued':
+      case 'round':
       case 'lost':
       case 'lock.revoked':
         if (event.type === 'lost') this.#losses += 1
