@@ -19,6 +19,7 @@ import { Hold, type HoldEvents, type HoldSource, type HoldState, holdOf } from '
 import { observePart } from './holds/observe.js'
 import { answerOf, type Loss } from './holds/request.js'
 import { optionsOf, waitOptions } from './ignored-options.js'
+import { castVote } from './lasting-vote.js'
 import type { Liveness } from './liveness.js'
 import type { Loadable } from './observable.js'
 import type { Scope } from './scope.js'
@@ -51,6 +52,12 @@ export interface BarrierOptions {
    * so over a reload. Default: each party and each call counts, so a double click counts twice.
    */
   count?: 'users'
+  /**
+   * With `count: 'users'`: an arrival and its value belong to the user, and stay until the phase ends. They outlive
+   * sleep, a closed tab, `room.leave()` and a merge, and only the call's `signal` takes them back. Arrive with
+   * `wait()`. Pages of release 0.12.0 cannot join a room that has used this option. Default: false.
+   */
+  lasting?: boolean
 }
 
 export interface ArriveOptions<V = Value> {
@@ -136,7 +143,7 @@ export interface Party<S = undefined, V = Value> extends HoldEvents, AsyncDispos
    * Rejects with `BarrierBrokenError` if too few parties have arrived at the time-out; the party
    * can then try the same phase again. Also rejects with `PartyLostError`, the reason of the
    * signal, `NoQuorumError` and `RoomLeftError`. A `value` can cause `TypeError`, `LimitExceededError`
-   * and `IncompatiblePeerError`; then the party has not arrived.
+   * and `IncompatiblePeerError`; then the party has not arrived. A barrier with `lasting` refuses it with the code `conflict`.
    */
   arrive(options?: ArriveOptions<V>): Promise<Passed<S, V>>
   /**
@@ -206,12 +213,15 @@ interface PhaseOptions {
   /** Null: no time-out. Undefined: that of the room. */
   readonly timeout: number | null | undefined
   readonly count?: 'users'
+  readonly lasting?: true
 }
 
 /** A call of `wait()` that further calls of its page share. */
 interface OpenWait {
   readonly verdict: Promise<AnswerTo<'barrier.wait'>>
   readonly signal: AbortSignal | undefined
+  /** The phase that the page showed at the call. */
+  readonly phase: number | undefined
 }
 
 export class RoomBarrier<S, V> implements Barrier<S, V> {
@@ -226,12 +236,14 @@ export class RoomBarrier<S, V> implements Barrier<S, V> {
   constructor(scope: Scope, name: unknown, options: unknown, stages: readonly string[] = []) {
     this.#scope = scope
     this.name = checkText(name, 'name', 'barrierName', barrierNameMax)
-    const { parties, threshold, timeout, count } = optionsOf(options, 'a barrier', 'parties, threshold, timeout, count')
+    const known = 'parties, threshold, timeout, count, lasting'
+    const { parties, threshold, timeout, count, lasting } = optionsOf(options, 'a barrier', known)
     this.#options = {
       parties: checkInteger(parties, 'options.parties', 1, partiesMax),
       share: checkThreshold(threshold),
       timeout: timeout === undefined ? timeout : checkEnd(timeout, barrierTimeMax),
       ...checkCount(count),
+      ...checkLasting(lasting, count),
     }
     this.#stages = stages
   }
@@ -258,9 +270,12 @@ export class RoomBarrier<S, V> implements Barrier<S, V> {
     // If the first of two clicks passes the phase, the second would arrive at the next one.
     const waits = command.count ? this.#scope.once('barrier waits', () => new Map<string, OpenWait>()) : null
     let open = waits?.get(this.name)
-    if (!open || open.signal?.aborted) {
-      const shown = command.count && this.#shown.get(this.name)
-      open = { verdict: answerOf(this.#scope, { command, bounds, shown }), signal: bounds.signal }
+    const shown = command.count && this.#shown.get(this.name)
+    // After a merge the view may show the next round before a lasting vote has its answer.
+    if (!open || open.signal?.aborted || (command.lasting && open.phase !== shown?.phase)) {
+      const asked = { command, bounds, shown }
+      const verdict = command.lasting ? castVote(this.#scope, asked) : answerOf(this.#scope, asked)
+      open = { verdict, signal: bounds.signal, phase: shown?.phase }
       waits?.set(this.name, open)
     }
     try {
@@ -390,6 +405,12 @@ function checkThreshold(value: unknown): number | null {
   // which is 5,699.999999999999.
   if (nearest >= 1 && nearest <= shareWhole) return Math.max(1, Math.floor(value * shareWhole + 1e-6))
   throw new RangeError(`options.threshold: expected a share above 0 and at most 1, got ${value}`)
+}
+
+function checkLasting(lasting: unknown, count: unknown): { readonly lasting?: true } {
+  if (lasting === undefined || lasting === false) return {}
+  if (lasting === true && count) return { lasting }
+  throw new TypeError("options.lasting: expected a boolean, and count: 'users' beside true")
 }
 
 /** Checks the names of the phases of a pipeline. */

@@ -51,6 +51,7 @@ export interface SharedRoom extends RolePeer {
   readonly variables: PageVariables
   readonly documents: PageDocuments
   readonly waiting: Pick<WaitWatch, 'listen'>
+  readonly platform?: { readonly randomAuthor: () => string }
   readonly unmerged: PageUnmerged
   readonly partition: Settings['partition'] | 'reopen'
   readonly hasSecret: boolean
@@ -101,7 +102,8 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     this.#shared = shared
     this.#members = new ObservableValue(this.#list(shared.members, shared.peerId))
     this.#status = new ObservableValue(this.#readStatus())
-    const defaults = { whenNoQuorum, timing: () => shared.settings.timing ?? defaultTiming }
+    const randomId = shared.platform?.randomAuthor
+    const defaults = { whenNoQuorum, timing: () => shared.settings.timing ?? defaultTiming, randomId }
     this.#scope = new Scope(shared.connection, defaults)
     this.#locks = new RoomLocks(this.#scope)
     this.#store = new RoomStore(this.#scope, merge, set?.update.batch)

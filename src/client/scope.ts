@@ -16,6 +16,8 @@ export interface Defaults {
   readonly whenNoQuorum: WhenNoQuorum
   /** The room's timing, ms: the options of this page until the room has answered. */
   readonly timing: () => Timing
+  /** Makes the id of a lasting vote. A test network draws it from its seed. */
+  readonly randomId?: (() => string) | undefined
 }
 
 /** A handle has one scope of each kind. */

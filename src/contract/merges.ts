@@ -1,4 +1,5 @@
 /** What a browser keeps of histories that have ended (N4, N5). These shapes are stored as they are. */
+import type { CarriedRound } from '../machine/barrier/commands.js'
 import type { Command } from '../machine/command.js'
 import type { CarriedChange, Narrow } from '../machine/store/command.js'
 import type { Dot, DotClock, Dots } from '../shared/dots.js'
@@ -37,6 +38,8 @@ export interface EndedStore {
   readonly calls?: Calls | undefined
   /** By key, the last `set` or `delete` of a session from before the parting. Absent if release 0.12.0 has saved the store. */
   readonly numbers?: ReadonlyMap<string, NumberedWrite>
+  /** The rounds of its lasting barriers (S19). Absent if it has none. */
+  readonly rounds?: readonly CarriedRound[]
   /**
    * The encoded machine after the entry `index`, as if its history had not ended. Pages show it, and may fork it,
    * until the store is carried (N3). Absent afterwards, for a resident or a copied disk, and in release 0.8.0.

@@ -188,7 +188,7 @@ export type Notice =
       readonly handle: LockHandle
       readonly command: Command
       readonly isEarly?: true
-      readonly round?: Round
+      readonly round?: Round | undefined
     }
   /** A command of the kind `about`. `of` is the request whose hold it is about. */
   | {

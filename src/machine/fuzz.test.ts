@@ -56,6 +56,8 @@ const meeting = {
   timeout: fc.constantFrom(1, 30, 10_000, 0),
   stages: fc.constantFrom([], [], ['a', 'b'], ['\ud800', '']),
 }
+const lasting = { ...meeting, count: fc.constant('users' as const), lasting: fc.constant(true as const) }
+const names = fc.array(name, { maxLength: 2 })
 const phase = fc.record({
   type: fc.constant('barrier.arrive' as const),
   request: fromOne,
@@ -65,6 +67,23 @@ const ofBarriers: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ type: fc.constant('barrier.join' as const), ...meeting, lease: fromOne }),
   fc.record({ type: fc.constant('barrier.wait' as const), ...meeting }),
   phase,
+  fc.record({
+    type: fc.constant('barrier.wait' as const),
+    ...lasting,
+    cast: fc.record({ call: name, withdrawn: names }),
+  }),
+  fc.record({ type: fc.constant('barrier.withdraw' as const), name, call: name }),
+  fc.record({
+    type: fc.constant('barrier.carry' as const),
+    ...lasting,
+    round: fc.record(
+      {
+        ...{ phase: fromOne, after: fc.nat(1), seed: fc.nat(1) },
+        ...{ arrived: names, missing: names, withdrawn: names, calls: fc.array(names, { maxLength: 2 }) },
+      },
+      { requiredKeys: ['phase', 'after', 'arrived', 'missing', 'withdrawn', 'calls'] },
+    ),
+  }),
   fc.record({ type: fc.constant('barrier.release' as const), request: fromOne }),
 )
 const score = fc.constantFrom(0, 1, -0.5, Number.MAX_VALUE, -Number.MAX_VALUE, Number.MIN_VALUE)

@@ -8,13 +8,13 @@
  * the room is not there yet. Bytes that are neither a known instruction nor marked with a later
  * version are ignored by every peer.
  */
-import { keptSince } from './barrier/limits.js'
+import { keptSince, lastingSince } from './barrier/limits.js'
 import type { Command, Instruction } from './command.js'
 import { traitsOf } from './registry.js'
 import { narrowSince } from './store/narrow.js'
 
 /** The highest version that this code can apply. */
-export const machineVersion = 7
+export const machineVersion = 8
 
 /**
  * The version that a room gets without a command that needs it. It is that of release 0.3.0,
@@ -26,7 +26,8 @@ export const baseVersion = 4
 export function versionNeeded(command: Command): number {
   // This field is newer than its command.
   if (command.type === 'lock.release' && command.name !== undefined) return 2
-  // So are `count`, a time-out without an end, and the value of an arrival.
+  // So are `lasting`, `count`, a time-out without an end, and the value of an arrival.
+  if ('lasting' in command || 'cast' in command || command.type === 'barrier.carry') return lastingSince
   if ('count' in command && command.count === 'users') return 5
   if ('timeout' in command && command.timeout === null) return 5
   if ('value' in command && command.type.startsWith('barrier.')) return 5

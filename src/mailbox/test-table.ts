@@ -1,5 +1,6 @@
 /** People who play at one barrier with the four options, in `comity/testing`. */
 import type { BarrierOptions, Revealed } from '../client/barrier.js'
+import type { JoinOptions } from '../client/options.js'
 import type { NetworkOptions } from '../testing/index.js'
 import { observeSaving } from './index.js'
 import { planWitnessedTrip } from './test-trip.js'
@@ -9,13 +10,17 @@ export function textOf({ phase, seed, values }: Revealed<undefined, string>): st
   return `${phase}: ${[...values.values()].join(', ')} (${seed})`
 }
 
-export async function planTable(usual: Partial<BarrierOptions>, network: NetworkOptions = {}) {
+export async function planTable(
+  usual: Partial<BarrierOptions>,
+  network: NetworkOptions = {},
+  joining: JoinOptions = {},
+) {
   const trip = await planWitnessedTrip(network)
   const options: BarrierOptions = { parties: 2, count: 'users', timeout: Infinity, ...usual }
 
   /** Opens a page that shows the barrier. */
   async function sit(device: string, user = device) {
-    const person = await trip.enter(device, { user, onWaiting() {} })
+    const person = await trip.enter(device, { user, onWaiting() {}, ...joining })
     const { room } = person
     const barrier = room.barrier<string>('match', options)
     const [view, saving] = [barrier.observe(), observeSaving(room)]

@@ -225,6 +225,73 @@ describe.runIf(isInHistory('0.11.0'))('a page of 0.11.0', () => {
   )
 })
 
+describe.runIf(isInHistory('0.12.0'))("[F5][S19] a page of 0.12.0 at today's barrier", () => {
+  const options = { parties: 2, count: 'users', timeout: Infinity } as const
+  const lasting = { ...options, lasting: true }
+  let loaded: Promise<Code> | undefined
+
+  async function table(seed: string) {
+    loaded ??= loadCode('0.12.0')
+    const { world, stage, done, until } = openRoom(seed)
+    let pages = 0
+    const open = async (code: Code, user: string) => {
+      await world.run(3_000)
+      const four = {
+        defaults: '2027-02',
+        signaling: 'ws://localhost/signal',
+        mailbox: code.mailbox('/signal'),
+      } as const
+      return stage.open(code, user, `${user} ${++pages}`, four)
+    }
+    return { older: await loaded, open, world, stage, done, until }
+  }
+
+  it('plays on without the option, and keeps a page with it waiting for an update', async () => {
+    const { older, open, done } = await table('plain')
+    const ann = await done((await open(present, 'ann')).joined)
+    const ben = await done((await open(older, 'ben')).joined)
+    await expect(done(ann.barrier('other', lasting).wait())).rejects.toMatchObject({
+      name: 'IncompatiblePeerError',
+      message: expect.stringContaining('lasting: true needs machine version 8'),
+    })
+    const [hers, his] = await done(
+      Promise.all([ann, ben].map((room) => room.barrier('match', options).wait({ value: 1 }))),
+    )
+    expect([hers, (await done(ann.metrics())).machineVersion]).toEqual([his, 6])
+  })
+
+  it.each([
+    ['the room', true],
+    ['its box', false],
+  ])('is told by name when it opens %s with the option, and destroys nothing', async (_, isOnline) => {
+    const { older, open, world, stage, done, until } = await table(`lasting ${isOnline}`)
+    const first = await open(present, 'ann')
+    const ann = await done(first.joined)
+    ann
+      .barrier('match', lasting)
+      .wait({ value: 'rock' })
+      .catch(() => {})
+    await until(() => ann.unsaved.current === 0 && observeMailbox(ann).current.state === 'current')
+    if (!isOnline) first.thread.die()
+    const copies = () => [...stage.mailbox.boxes.values()].flatMap((box) => [...box.keys()])
+    const [before, old] = [copies(), await open(older, 'ben')]
+    const told = old.joined.then(
+      (room) =>
+        until(() => Boolean(older.observeMailbox(room).current.error)).then(
+          () => older.observeMailbox(room).current.error,
+        ),
+      (error: unknown) => error,
+    )
+    expect(await done(told)).toMatchObject({ name: 'IncompatiblePeerError' })
+    await world.run(20_000)
+    expect(copies()).toEqual(expect.arrayContaining(before))
+    for (const page of [first, old]) page.thread.die()
+    const ben = await done((await open(present, 'ben')).joined)
+    const { values } = await done(ben.barrier('match', lasting).wait({ value: 'paper' }))
+    expect([...values.values()]).toEqual(['rock', 'paper'])
+  })
+})
+
 it.runIf(isInHistory('0.10.0'))('[X4] a follower sends the copy of a room whose leader runs 0.10.0', async () => {
   const world = new World('mixed mailbox')
   const stage = new MixedRoom(world, 10)

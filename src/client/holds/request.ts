@@ -42,7 +42,7 @@ export interface RequestOptions<K extends Command['type']> {
   readonly lease?: number
   /** Withdraws the request, where a release of its handle would not do that. */
   readonly undo?: () => void
-  /** For a user's vote: the round that the page shows. It applies if no host hears of the vote at its call (S12). */
+  /** For a user's vote: the round that the page shows. It applies if the vote is lasting, or if no host hears of it at its call (S12). */
   readonly shown?: Round | undefined
 }
 
@@ -100,11 +100,12 @@ export class Request<K extends Command['type']> {
     this.#names = 'names' in command ? command.names : 'name' in command ? [command.name as string] : []
     this.#handle = scope.connection.register(this)
     const { connection } = scope
+    if ('cast' in command) this.#round = options.shown
     connection.calls.follow(scope, () => this.#resume(), command)
     // S12: a vote that waits has to count for the phase that is open now.
     if (this.#isDeferred && command.type === 'barrier.wait' && connection.attached && !connection.keepsCalls) {
       this.#isSent = true
-      connection.notify({ type: 'request', handle: this.#handle, command, isEarly: true })
+      connection.notify({ type: 'request', handle: this.#handle, command, isEarly: true, round: this.#round })
     }
     if (!this.#isSent) this.#round = options.shown
     this.#stopScope = scope.whenLeft(() => this.#leave())
@@ -229,10 +230,11 @@ export class Request<K extends Command['type']> {
   /**
    * The host has gone, and another one will come. A request for a verdict fails: the old host may
    * have received its verdict, and a second request would count for the next one. A user's vote
-   * goes on after a merge, since it names its round.
+   * goes on after a merge, since it names its round. A lasting one always goes on.
    */
   detached(error: ComityError, reason: 'left' | 'reset'): void {
-    if (reason === 'reset' && isVote(this.#options.command)) return
+    const command: Command | AboutCommand = this.#options.command
+    if (command.type === 'barrier.wait' && (command.cast || (command.count && reason === 'reset'))) return
     if (this.#phase === 'waiting' && this.#isSent && this.#isVerdict) this.fail(error)
   }
 
@@ -346,10 +348,6 @@ export class Request<K extends Command['type']> {
     this.#endWait()
     this.#stopScope()
   }
-}
-
-function isVote(command: Command | AboutCommand): unknown {
-  return command.type === 'barrier.wait' && command.count
 }
 
 /** The error of a holder whose lock was stolen, as in Web Locks. */

@@ -7,7 +7,7 @@ import { queue } from '../../machine/queue/queue.js'
 import type { Lineage } from '../../storage/storage.js'
 import { aloneFrom, asFork } from '../carry/copied-store.js'
 import { numbersIn } from '../carry/repeats.js'
-import { endedStoreOf } from '../carry/taken-along.js'
+import { endedStoreOf, withRounds } from '../carry/taken-along.js'
 import type { HistoryActionsParts } from '../history-actions.js'
 import type { StateMachine } from '../log/state-machine.js'
 import { sameLineage } from '../wire/frame.js'
@@ -85,7 +85,8 @@ export function leaveHistory(
   parts.log.history('this history ends, and merges into', successor)
   // N3: a page that must not found the room can go on only from a saved state.
   const isNeeded = options.partition && (options.partition === 'reopen' || !options.create) && logged.roomId !== null
-  const ended = history.lineage && endedStoreOf(logged, history.lineage, ties, calls, isNeeded)
+  const { lineage } = history
+  const ended = lineage && withRounds(endedStoreOf(logged, lineage, ties, calls, isNeeded), logged, lineage)
   const state = ended &&
     !options.self.resident && { state: { index: appliedIndex, data: encodeMachine({ ...logged, successor: null }) } }
   options.emit({

@@ -24,8 +24,9 @@ import type { Lineage } from '../../storage/storage.js'
 import { savedStateOf } from '../carry/ended-store.js'
 import { Judge } from '../carry/judge.js'
 import { newest } from '../carry/listing.js'
-import { endedStoreOf } from '../carry/taken-along.js'
+import { endedStoreOf, withRounds } from '../carry/taken-along.js'
 import { tiesToKeep } from '../carry/ties.js'
+import { hasNews } from '../carry/votes.js'
 import { partsAt } from '../history/compare.js'
 import { raisedTerm } from '../history/raised-base.js'
 import { forkState } from '../history/saved-fork.js'
@@ -176,6 +177,11 @@ export class Mail {
       games.push(...left.filter(isGame))
       return []
     })
+    // S19: a letter may have lasting votes although the room has its store.
+    for (const { machine: its, lineage: own } of letters) {
+      const store = !sameLineage(own, lineage) && hasNews(its, machine) && withRounds(null, its, own)
+      if (store) stores.push(store)
+    }
     this.#changed()
     if (stores.length + games.length === 0) return
     this.#saving += 1
@@ -349,7 +355,7 @@ export class Mail {
     }
     const { appliedIndex: index, appliedTerm: term, roomId } = best.machine
     const hasBase = index > raft.lastIndex || raisedTerm({ term, index }) !== null
-    const isNext = roomId === own.roomId && descends(best.machine, own) && hasBase
+    const isNext = roomId === own.roomId && descends(best.machine, own) && hasBase && !hasNews(own, best.machine)
     if (isEmpty || (isNext && !pageSide.page.hasSession)) {
       inherited.applied(Number.POSITIVE_INFINITY)
       const tokenFloor = own.tokenBase + raft.lastIndex

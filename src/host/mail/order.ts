@@ -6,6 +6,7 @@ import { lastChange, originsSince } from '../../machine/store/origins.js'
 import { tokensMargin } from '../../machine/token-base.js'
 import { clockCovers } from '../../shared/dots.js'
 import { forgottenOf, receiptOf } from '../carry/marks.js'
+import { hasNews } from '../carry/votes.js'
 import type { HistoryClaim } from '../history/compare.js'
 
 /** Whether `one` has the last change of `other`'s store in its own log. */
@@ -57,6 +58,7 @@ function leadOf(one: MachineState, other: MachineState): number {
 
 /** Whether a barrier of `one` has passed a phase or has an arrival that `other` never had. A mere place is no vote. */
 export function hasVoted(one: MachineState, other: MachineState): boolean {
+  if (hasNews(one, other)) return true
   const fork = one.branches.at(-1)
   const lacksFork = fork && !other.branches.some(({ forkId }) => forkId === fork.forkId)
   // A token above all of the other state's is from after the parting. So is one from after a fork, which adds the margin.
@@ -67,7 +69,8 @@ export function hasVoted(one: MachineState, other: MachineState): boolean {
     const isLater = own.last !== null && own.token > shared
     const isApart = ahead < 0 ? isLater : own.last?.seed !== its?.last?.seed
     if (isRemembered(own) && (ahead > 0 || isApart)) return true
-    if (ahead !== 0) return false
+    // A carried vote has another entry in each history.
+    if (ahead !== 0 || own.lasting) return false
     return own.seats.some(({ arrival }) => arrival && !hasCommands(other, one, arrival.index))
   })
 }

@@ -5,6 +5,7 @@
  */
 import type { LockHandle } from '../../contract/messages.js'
 import type { BarrierCommand } from '../../machine/barrier/commands.js'
+import { missed } from '../../machine/barrier/missed.js'
 import type { Barrier, Barriers, Seat } from '../../machine/barrier/state.js'
 import type { Outcome } from '../../machine/outcome.js'
 import { longestLease } from '../../machine/session/view.js'
@@ -99,8 +100,11 @@ export class Arrival {
     const [{ phase, after }, open] = [this.note(), openRound(this.#barrier)]
     const isOpen = phase === open.phase && (after === open.after || (after === notDrawn && !this.#isGiven))
     const stragglers = this.#barrier?.stragglers
+    const { cast } = this.#wait
+    // The command of a lasting vote names its round (S19).
+    if (cast) this.#session.submit({ ...this.#wait, cast: { ...cast, round: { phase, after } } }, options)
     // The room answers a straggler with the verdict that it has missed.
-    if (stragglers && ![...stragglers.verdict.arrived, ...stragglers.told].includes(this.#name))
+    else if (stragglers && ![...stragglers.verdict.arrived, ...stragglers.told].includes(this.#name))
       this.#session.submit(this.#wait, options)
     else if (isOpen) this.#joinAndArrive(options)
     else options.settle(this.#counted() ?? this.#missed())
@@ -159,13 +163,8 @@ export class Arrival {
     if (seat && barrier?.count && barrier.last) this.#session.submit(comeBack(barrier, seat), { settle: () => {} })
   }
 
-  /** The code is the one that callers of `wait()` handle after any outage. */
+  /** The room keeps only its last verdict. */
   #missed(): Outcome {
-    const name = JSON.stringify(this.#wait.name.slice(0, 100))
-    // The room keeps only its last verdict.
-    const isUnknown = (this.#barrier?.phase ?? 1) > this.#phase + 1
-    const how = isUnknown ? 'with or without' : 'without'
-    const message = `phase ${this.#phase} of the barrier ${name} went on ${how} this arrival, which counts for no other phase`
-    return { type: 'failed', failure: { code: 'outcome-unknown', message } }
+    return missed(this.#wait.name, this.#phase, (this.#barrier?.phase ?? 1) > this.#phase + 1)
   }
 }

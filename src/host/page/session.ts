@@ -413,7 +413,9 @@ export class OwnSession {
     this.#answered = number
     // The machine's own text is replicated state, and cannot say what to do.
     const details = outcome.type === 'failed' && outcome.failure.code === 'incompatible-peer' && outcome.failure.details
-    first.settle(details ? tooOld('merge' in first.command ? "merge: 'keys'" : first.command.type, details) : outcome)
+    const { command } = first
+    const what = 'merge' in command ? "merge: 'keys'" : 'lasting' in command ? 'lasting: true' : command.type
+    first.settle(details ? tooOld(what, details) : outcome)
     this.#send(false)
   }
 

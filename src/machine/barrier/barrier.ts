@@ -1,5 +1,6 @@
 import * as v from 'valibot'
 import { compareStrings } from '../../shared/codec.js'
+import { isSameRound, openRound } from '../../shared/round.js'
 import type { SessionId } from '../command.js'
 import { compareDeadlines, type Deadline } from '../deadline.js'
 import {
@@ -13,6 +14,7 @@ import {
 import { limitExceeded, type MachineState, settingsOf, userOf } from '../state.js'
 import { type BarrierCommand, type BarrierCommands, commands } from './commands.js'
 import { endKeeping, isAway, keepSeats } from './kept.js'
+import { addRound, addVote, answerAgain, longestAbandoned, withdraw } from './lasting.js'
 import {
   barrierNameMax,
   barrierTimeMax,
@@ -22,14 +24,14 @@ import {
   stageNameMax,
   stagesMax,
 } from './limits.js'
-import { advance, arrive, type BarrierTurn, tellStraggler } from './phase.js'
+import { advance, arrive, type BarrierTurn, pass, tellStraggler } from './phase.js'
 import { savedBarriers } from './saved.js'
 import { nameOf } from './seats.js'
 import type { Barrier, BarrierOptions, Barriers, Seat } from './state.js'
 import { isRemembered, overLimit, refuseValue } from './values.js'
 import { viewBarrier } from './view.js'
 
-type Join = Extract<BarrierCommand, { type: 'barrier.join' | 'barrier.wait' }>
+type Join = Extract<BarrierCommand, { type: 'barrier.join' | 'barrier.wait' | 'barrier.carry' }>
 
 export const barrier: Definition<'barrier', Barriers, BarrierCommands> = definePrimitive('barrier', commands, {
   create: () => new Map(),
@@ -43,6 +45,7 @@ export const barrier: Definition<'barrier', Barriers, BarrierCommands> = defineP
         if (!seat || seat.once || seat.at === 'next') continue
         if (phase > one.phase)
           return refuse('conflict', `phase ${phase} is not open yet, the barrier is in phase ${one.phase}`)
+        if (one.lasting && phase === one.phase) return refuse('conflict', 'at a lasting barrier, arrive with wait()')
         const refused = phase === one.phase && refuseValue(turn.machine, one.seats, nameOf(turn.machine, seat), value)
         if (refused) return refused
         arrive(turn, one, seat, phase, caller.request, value)
@@ -50,6 +53,24 @@ export const barrier: Definition<'barrier', Barriers, BarrierCommands> = defineP
         return null
       }
       return refuse('lock-lost', 'this party has left its barrier')
+    },
+    'barrier.withdraw': (turn, { name, call }) => {
+      const one = turn.state.get(name)
+      if (one?.lasting) {
+        withdraw(turn, one, [call])
+        settle(turn, one)
+      }
+      return { type: 'barrier.done' }
+    },
+    'barrier.carry': (turn, command, { session }) => {
+      const refused = refuseUse(turn, command, session)
+      if (!refused && isSameRound(command.round, openRound(continued(turn.state, command)))) {
+        const one = use(turn, command)
+        const verdict = addRound(turn, one, command.round)
+        if (verdict) pass(turn, one, verdict)
+        settle(turn, one)
+      }
+      return refused ?? { type: 'barrier.done' }
     },
   },
   claims: (state, session) => inOrder(state).flatMap((one) => claimsIn(one, session)),
@@ -85,19 +106,77 @@ function inOrder(state: Barriers): Barrier[] {
 
 /**
  * A barrier without parties takes its options from the next one. So does one that has only kept
- * seats, and loses them if the options differ: a reload may have brought new code.
+ * seats, and loses them if the options differ: a reload may have brought new code. Lasting votes stay.
  */
 function inUse(state: Barriers, command: Join): Barrier | undefined {
   const one = state.get(command.name)
-  return one?.seats.some(({ kept }) => !kept || optionsOf(one) === optionsOf(command)) ? one : undefined
+  return one?.seats.some(({ kept, calls }) => !kept || calls || optionsOf(one) === optionsOf(command)) ? one : undefined
 }
 
-function optionsOf({ parties, share, timeout, count, stages }: BarrierOptions): string {
-  return JSON.stringify([parties, share, timeout, count, stages])
+function optionsOf({ parties, share, timeout, count, lasting, stages }: BarrierOptions): string {
+  return JSON.stringify([parties, share, timeout, count, lasting, stages])
 }
 
 function countLingering(state: Barriers): number {
   return [...state.values()].filter(({ seats }) => seats.length === 0).length
+}
+
+/** The barrier whose phases the command goes on with: the one in use, or a remembered one of its kind. */
+function continued(state: Barriers, command: Join): Barrier | undefined {
+  const { name, count, stages } = command
+  const before = state.get(name)
+  const goesOn = before && isRemembered(before) && before.count === count && `${before.stages}` === `${stages}`
+  return inUse(state, command) ?? (goesOn ? before : undefined)
+}
+
+function refuseUse(turn: BarrierTurn, command: Join, session: SessionId): Failed | null {
+  const { name, stages, count, lasting } = command
+  const refused = malformed(command) ?? barrierFull(turn, command, session)
+  if (refused) return refused
+  const known = inUse(turn.state, command)
+  if (known && known.stages.join('\n') !== stages.join('\n')) {
+    const [there, here] = [known.stages, stages].map((names) => names.join(', ') || 'none')
+    return refuse(
+      'conflict',
+      `the barrier ${JSON.stringify(name.slice(0, 100))} has the stages ${there}, not ${here}: use the same ones, or another name`,
+    )
+  }
+  if (known && (known.count !== count || known.lasting !== lasting)) {
+    const [isGiven, option] = known.count === count ? [lasting, 'lasting: true'] : [count, "count: 'users'"]
+    const message = `the barrier ${JSON.stringify(name.slice(0, 100))} is in use ${isGiven ? 'without' : 'with'} ${option}: give all its parties the same option`
+    return refuse('conflict', message)
+  }
+  return null
+}
+
+/** The barrier in use, or a new one with the options of the command. `refuseUse` has to allow it. */
+function use(turn: BarrierTurn, command: Join): Barrier {
+  const { state } = turn
+  const { name, parties, share, timeout, stages, count, lasting } = command
+  const [before, earlier] = [state.get(name), continued(state, command)]
+  const abandoned = isRoomFull(turn, name) && longestAbandoned(state)
+  if (abandoned) {
+    state.delete(abandoned.name)
+    turn.changed(abandoned.name)
+  }
+  const one: Barrier = inUse(state, command) ?? {
+    name,
+    parties,
+    share,
+    timeout,
+    stages,
+    ...(count && { count }),
+    ...(lasting && { lasting, withdrawn: earlier?.withdrawn ?? [] }),
+    ...(lasting && earlier?.rounds && { rounds: earlier.rounds }),
+    phase: earlier?.phase ?? 1,
+    token: turn.token(),
+    size: 0,
+    seats: [],
+    last: earlier?.last ?? null,
+    ...(before?.stragglers && { stragglers: before.stragglers }),
+  }
+  state.set(name, one)
+  return one
 }
 
 function addParty(
@@ -106,50 +185,37 @@ function addParty(
   party: CommandTarget & Pick<Seat, 'lease' | 'once'>,
 ): Failed | null {
   const { state, machine } = turn
-  const { name, parties, share, timeout, stages, count } = command
-  const refused = malformed(command) ?? barrierFull(turn, command, party.session)
-  if (refused) return refused
-  const known = inUse(state, command)
-  if (known && known.stages.join('\n') !== stages.join('\n')) {
-    const [there, here] = [known.stages, stages].map((names) => names.join(', ') || 'none')
-    return refuse(
-      'conflict',
-      `the barrier ${JSON.stringify(name.slice(0, 100))} has the stages ${there}, not ${here}: use the same ones, or another name`,
-    )
-  }
-  if (known && known.count !== count) {
-    const message = `the barrier ${JSON.stringify(name.slice(0, 100))} is in use ${count ? 'without' : 'with'} count: 'users': give all its parties the same option`
-    return refuse('conflict', message)
-  }
-  const value = 'value' in command ? command.value : undefined
+  const { name, count } = command
+  const { value, cast } = command.type === 'barrier.wait' ? command : { value: undefined, cast: undefined }
+  const user = userOf(machine, party.session)
   const seat: Seat = {
     ...{ ...party, at: 'next', arrival: null, counted: 0 },
-    ...(count && { user: userOf(machine, party.session) }),
-    ...(value && { value }),
+    ...(count && { user }),
+    ...(value && !cast && { value }),
   }
-  const tooLarge = refuseValue(machine, known?.seats ?? [], nameOf(machine, seat), value)
-  if (tooLarge) return tooLarge
+  const earlier = continued(state, command)
+  const again = cast && answerAgain(earlier, name, user, cast)
+  if (again?.type === 'barrier.passed') {
+    turn.answer(party, again)
+    return null
+  }
+  const refused =
+    refuseUse(turn, command, party.session) ??
+    refuseValue(machine, inUse(state, command)?.seats ?? [], nameOf(machine, seat), value)
+  if (refused) return refused
   const before = state.get(name)
-  if (before && party.once && tellStraggler(turn, before, party)) {
+  // A vote that names the open round is no straggler of the last one.
+  const isForOpen = cast?.round && isSameRound(cast.round, openRound(earlier))
+  if (before && party.once && !isForOpen && tellStraggler(turn, before, party)) {
     settle(turn, before)
     return null
   }
-  const goesOn = before && isRemembered(before) && before.count === count && `${before.stages}` === `${stages}`
-  const one: Barrier = known ?? {
-    name,
-    parties,
-    share,
-    timeout,
-    stages,
-    ...(count && { count }),
-    phase: goesOn ? before.phase : 1,
-    token: turn.token(),
-    size: 0,
-    seats: [],
-    last: goesOn ? before.last : null,
-    ...(before?.stragglers && { stragglers: before.stragglers }),
+  if (again) return again
+  const one = use(turn, command)
+  if (cast) {
+    withdraw(turn, one, cast.withdrawn)
+    addVote(turn, one, user, [cast.call], value, machine.sessions.get(party.session)?.peerId)
   }
-  state.set(name, one)
   one.seats.push(seat)
   settle(turn, one)
   return null
@@ -225,6 +291,10 @@ function firstDue(state: Barriers): { readonly barrier: Barrier; readonly deadli
 function malformed(command: Join): Failed | null {
   const { name, parties, share, timeout, stages } = command
   const lease = command.type === 'barrier.join' ? command.lease : 1
+  const isWhole = command.lasting
+    ? command.count && (command.type !== 'barrier.wait' || command.cast)
+    : command.type !== 'barrier.carry' && !('cast' in command)
+  if (!isWhole) return refuse('conflict', 'a lasting barrier counts users, and only its votes have ids')
   if (name.length > barrierNameMax)
     return limitExceeded(
       'barrierName',
@@ -245,18 +315,24 @@ function malformed(command: Join): Failed | null {
   return null
 }
 
-function barrierFull({ state, machine }: BarrierTurn, command: Join, session: SessionId): Failed | null {
+function isRoomFull({ state, machine }: BarrierTurn, name: string): boolean {
+  return !state.get(name)?.seats.length && state.size - countLingering(state) >= settingsOf(machine).limits.barriers
+}
+
+function barrierFull(turn: BarrierTurn, command: Join, session: SessionId): Failed | null {
+  const { state, machine } = turn
   const { name } = command
   const known = inUse(state, command)
   if (
     known &&
-    known.seats.filter(({ kept, user }) => !kept || user !== userOf(machine, session)).length >= partiesMax
+    known.seats.filter(({ kept, user, calls }) => !kept || (!calls && user !== userOf(machine, session))).length >=
+      partiesMax
   ) {
     const message = `the barrier ${JSON.stringify(name.slice(0, 100))} has ${partiesMax} parties already`
     return limitExceeded('parties', partiesMax, message)
   }
   const { barriers } = settingsOf(machine).limits
-  if (state.get(name)?.seats.length || state.size - countLingering(state) < barriers) return null
+  if (!isRoomFull(turn, name) || longestAbandoned(state)) return null
   return limitExceeded('barriers', barriers, `the room uses ${barriers} barriers already`)
 }
 

@@ -1,7 +1,9 @@
 import * as v from 'valibot'
 import type { CommandOf, Shapes } from '../define.js'
 import { bytes, countsUsers, integer, natural, positive } from '../schema.js'
+import { lastingSince } from './limits.js'
 
+export const lasting = v.exactOptional(v.literal(true))
 /**
  * Values out of bounds pass the schema. The machine refuses them, so that the caller gets an error
  * that names the limit.
@@ -13,6 +15,7 @@ const options = {
   /** Null: a phase waits without an end. */
   timeout: v.nullable(integer),
   count: countsUsers,
+  lasting,
   stages: v.pipe(v.array(v.string()), v.readonly()),
 }
 const open = { phase: positive, token: positive }
@@ -29,6 +32,19 @@ export const verdict = {
     v.nullable(v.pipe(v.array(v.strictObject({ name: v.string(), value: bytes })), v.readonly())),
   ),
 }
+const round = { phase: positive, after: natural }
+/** `RoundRecord` of `state.ts`. */
+export const roundRecord = v.strictObject({
+  ...verdict,
+  ...round,
+  calls: v.pipe(v.array(ids), v.readonly()),
+  withdrawn: ids,
+})
+/**
+ * A lasting vote. `call`: its id. `round`: the only one for which it may count. `withdrawn`: earlier calls of its page
+ * that it takes back first.
+ */
+const cast = v.strictObject({ call: v.string(), round: v.exactOptional(v.strictObject(round)), withdrawn: ids })
 /**
  * `next`: the phase that is open when the answer is given. `late`: the phase passed without this
  * party.
@@ -53,8 +69,29 @@ export const commands = {
     gives: { 'barrier.passed': passed },
   },
   /** Arrives once, and leaves after the verdict. */
-  'barrier.wait': { since: 3, kind: 'verdict', takes: { ...options, value }, gives: { 'barrier.passed': passed } },
+  'barrier.wait': {
+    since: 3,
+    kind: 'verdict',
+    takes: { ...options, value, cast: v.exactOptional(cast) },
+    gives: { 'barrier.passed': passed },
+  },
+  /** Takes back the lasting vote that has this call. */
+  'barrier.withdraw': {
+    since: lastingSince,
+    kind: 'write',
+    takes: { name: v.string(), call: v.string() },
+    gives: { 'barrier.done': {} },
+  },
+  /** Brings a round of a history that has ended. It changes nothing unless that round is open. */
+  'barrier.carry': {
+    since: lastingSince,
+    kind: 'write',
+    takes: { ...options, round: roundRecord },
+    gives: { 'barrier.done': {} },
+  },
 } as const satisfies Shapes
 
 export type BarrierCommands = typeof commands
 export type BarrierCommand = CommandOf<BarrierCommands>
+export type Cast = v.InferOutput<typeof cast>
+export type CarriedRound = CommandOf<BarrierCommands, 'barrier.carry'>

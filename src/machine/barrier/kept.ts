@@ -20,13 +20,13 @@ export function keepSeats(turn: BarrierTurn, session: SessionId, isExpired: bool
   const user = userOf(machine, session)
   for (const one of state.values()) {
     one.seats = one.seats.flatMap((seat) => {
-      if (seat.user !== user) return seat
+      if (seat.user !== user || seat.calls) return seat
       if (seat.kept?.isBack && !isInRoom(turn, seat, session)) seat.kept = kept()
       if (seat.session !== session || isExpired) return seat
       const { value: _, ...place } = seat
       const seats = [seat]
       if (isParty(seat)) seats.push({ ...place, session: 0, kept: kept(), at: 'due', arrival: null })
-      if (seat.arrival) seats.push({ ...seat, session: 0, kept: kept(), once: true })
+      if (seat.arrival && !one.lasting) seats.push({ ...seat, session: 0, kept: kept(), once: true })
       return seats
     })
   }
@@ -34,8 +34,8 @@ export function keepSeats(turn: BarrierTurn, session: SessionId, isExpired: bool
 
 /** Drops each kept seat that a page of its user has replaced. A kept arrival counts once its user is a party. */
 export function reclaimSeats(barrier: Barrier): void {
-  barrier.seats = barrier.seats.filter(({ kept, user, once }) => {
-    if (!kept) return true
+  barrier.seats = barrier.seats.filter(({ kept, user, once, calls }) => {
+    if (!kept || calls) return true
     const own = barrier.seats.filter((seat) => seat.user === user && !seat.kept)
     if (!once) return !own.some(isParty)
     if (own.some(isParty)) kept.isBack = true

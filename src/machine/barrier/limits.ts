@@ -27,3 +27,15 @@ export const rememberedBytesMax = 1024 * 1024
 export const keptSince = 6
 /** How long they are kept, ms: three times a phone's reload, and as long as a silent page is waited for by default. */
 export const keptFor = 10_000
+/** The first machine version with the option `lasting`. */
+export const lastingSince = 8
+/** Most calls that one lasting vote remembers: far more than a user has tabs and reloads in a round. */
+export const callsMax = 32
+/** Most withdrawn calls that a round remembers: one for each of the most parties. */
+export const withdrawnMax = partiesMax
+/** So many of a lasting barrier's last rounds are kept, for calls and merges that come late: minutes of quick play. */
+export const recentRounds = 16
+/** Most kept rounds, with those that are the latest of a user. It bounds a snapshot when the players change. */
+export const roundsMax = 64
+/** Most bytes of the values of the kept rounds before the last: one of the largest. */
+export const roundsBytesMax = 64 * 1024

@@ -4,9 +4,10 @@
  */
 import type { CommandTarget, Turn } from '../define.js'
 import type { Outcome } from '../outcome.js'
-import { userOf } from '../state.js'
+import { type MachineState, userOf } from '../state.js'
 import type { BarrierCommands } from './commands.js'
 import { isAway, reclaimSeats } from './kept.js'
+import { callsIn, keepRound, seedOf, withdraw } from './lasting.js'
 import { barrierTimeMax, shareWhole } from './limits.js'
 import { awaited, distinct, isUserIn, nameOf, partiesIn, seatsIn } from './seats.js'
 import type { Arrival, Barrier, Barriers, Seat, Verdict } from './state.js'
@@ -45,13 +46,13 @@ export function advance(turn: BarrierTurn, barrier: Barrier, isTimeOut = false):
  * Moves waiting parties into the open phase. The first arrival closes a phase to new parties, not
  * its opening: if four workers start within a second, the first two would otherwise go through the
  * first phase alone. A phase that has too few parties stays open to new ones, and any phase to
- * another tab of a user who is in it.
+ * another tab of a user who is in it. A lasting barrier closes no phase, since its users come at different times.
  */
 function admit(turn: BarrierTurn, barrier: Barrier, isOpening: boolean): void {
   for (const seat of seatsIn(barrier, 'next')) {
     const isClosed =
       seatsIn(barrier, 'arrived').length > 0 && partiesIn(barrier, 'due', 'arrived').length >= barrier.parties
-    if (isClosed && !isOpening && !isUserIn(barrier, seat, 'due', 'arrived')) continue
+    if (isClosed && !isOpening && !barrier.lasting && !isUserIn(barrier, seat, 'due', 'arrived')) continue
     if (seat.once) markArrived(turn, barrier, seat, arrivalOf(turn, seat.request), seat.value)
     else {
       seat.at = 'due'
@@ -90,17 +91,17 @@ function markArrived(
 
 /**
  * Gives all parties of the phase the same verdict, and opens the next phase in the same entry,
- * under a new token.
+ * under a new token. `given`: the verdict of another history on the same votes.
  */
-function pass(turn: BarrierTurn, barrier: Barrier): void {
+export function pass(turn: BarrierTurn, barrier: Barrier, given?: Verdict): void {
   const { machine } = turn
-  const values = valuesOf(machine, seatsIn(barrier, 'arrived'))
-  const verdict: Verdict = {
-    ...verdictOf(turn, barrier),
+  const verdict: Verdict = given ?? {
+    ...verdictSoFar(machine, barrier),
     // The sum rises with each phase, and has a part that is not known before the last arrival.
     ...(machine.version >= 5 && { seed: (barrier.token + machine.clusterTime) % 2 ** 32 }),
-    ...(values.length > 0 && { values }),
+    ...(barrier.lasting && { seed: seedOf(barrier) }),
   }
+  if (barrier.lasting) keepRound(barrier, verdict)
   if (machine.version >= 4) {
     keepEarlier(barrier)
     expectStragglers(turn, barrier, verdict)
@@ -149,11 +150,13 @@ export function tellStraggler(turn: BarrierTurn, barrier: Barrier, caller: Comma
  * again.
  */
 function breakUp(turn: BarrierTurn, barrier: Barrier): void {
-  const { phase, arrived, missing } = verdictOf(turn, barrier)
+  const { phase, arrived, missing } = verdictSoFar(turn.machine, barrier)
   const name = JSON.stringify(barrier.name.slice(0, 100))
   const message = `phase ${phase} of the barrier ${name} has ended after ${barrier.timeout} ms with ${arrived.length} of ${arrivalsNeeded(barrier)} arrivals`
   const details = { phase, arrived, missing }
+  const calls = callsIn(barrier)
   endPhase(turn, barrier, { type: 'failed', failure: { code: 'barrier-broken', message, details } }, null)
+  if (barrier.lasting) withdraw(turn, barrier, calls)
   admit(turn, barrier, false)
 }
 
@@ -178,9 +181,12 @@ function endPhase(turn: BarrierTurn, barrier: Barrier, told: Told, counted: numb
   updateSize(barrier)
 }
 
-function verdictOf({ machine }: BarrierTurn, barrier: Barrier): Verdict {
+/** The open phase as a verdict without a seed. */
+export function verdictSoFar(machine: MachineState, barrier: Barrier): Verdict {
   const names = (seats: readonly Seat[]) => distinct(seats).map((seat) => nameOf(machine, seat))
-  return { phase: barrier.phase, arrived: names(seatsIn(barrier, 'arrived')), missing: names(awaited(barrier)) }
+  const [{ phase }, arrived] = [barrier, seatsIn(barrier, 'arrived')]
+  const values = valuesOf(machine, arrived)
+  return { phase, arrived: names(arrived), missing: names(awaited(barrier)), ...(values.length > 0 && { values }) }
 }
 
 /**

@@ -1,6 +1,6 @@
 import * as v from 'valibot'
 import { bytes, countsUsers, natural, positive } from '../schema.js'
-import { verdict } from './commands.js'
+import { lasting, roundRecord, verdict } from './commands.js'
 import type { Barrier } from './state.js'
 
 const ids = v.array(v.string())
@@ -13,6 +13,7 @@ export const savedBarriers: v.GenericSchema<unknown, Barrier[]> = v.array(
     share: v.nullable(positive),
     timeout: v.nullable(positive),
     count: countsUsers,
+    lasting,
     stages: v.array(v.string()),
     phase: positive,
     token: positive,
@@ -28,6 +29,7 @@ export const savedBarriers: v.GenericSchema<unknown, Barrier[]> = v.array(
         counted: natural,
         user: v.exactOptional(v.string()),
         value: v.exactOptional(bytes),
+        calls: v.exactOptional(ids),
         kept: v.exactOptional(
           v.strictObject({
             peerId: v.string(),
@@ -40,6 +42,8 @@ export const savedBarriers: v.GenericSchema<unknown, Barrier[]> = v.array(
     ),
     last: v.nullable(v.strictObject(verdict)),
     earlier: v.exactOptional(v.array(v.strictObject({ ...verdict, token: positive }))),
+    withdrawn: v.exactOptional(ids),
+    rounds: v.exactOptional(v.array(roundRecord)),
     stragglers: v.exactOptional(
       v.strictObject({ verdict: v.strictObject(verdict), count: positive, told: ids, at: natural, index: positive }),
     ),

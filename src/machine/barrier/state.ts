@@ -1,3 +1,4 @@
+import type { Round } from '../../shared/round.js'
 import type { SessionId } from '../command.js'
 import type { Deadline } from '../deadline.js'
 
@@ -16,6 +17,8 @@ export interface BarrierOptions {
   readonly timeout: number | null
   /** Set if all parties of one user count as one. Needs machine version 5. */
   readonly count?: 'users'
+  /** Set if arrivals belong to their users, and stay until the phase ends (`lasting.ts`). Needs machine version 8. */
+  readonly lasting?: true
   /** The names of a pipeline's phases, repeated round after round. Empty for a plain barrier. */
   readonly stages: readonly string[]
 }
@@ -41,6 +44,17 @@ export interface Barrier extends BarrierOptions {
    */
   earlier?: readonly (Verdict & { readonly token: number })[]
   stragglers?: Stragglers
+  /** With `lasting`: the ids of the calls that were taken back in the open phase. */
+  withdrawn?: readonly string[]
+  /** With `lasting`: some of the rounds that have passed, the latest first. */
+  rounds?: readonly RoundRecord[]
+}
+
+/** A round of a lasting barrier. It has no seed while it is open. */
+export interface RoundRecord extends Verdict, Round {
+  /** For each user in `arrived`, the ids of the calls of that vote. */
+  readonly calls: readonly (readonly string[])[]
+  readonly withdrawn: readonly string[]
 }
 
 /** The peers without which a threshold has passed a phase, before they called `wait()`. */
@@ -90,6 +104,8 @@ export interface Seat {
   value?: Uint8Array
   /** Set if the seat's page has closed: on a place, or with `once` on an arrival (`kept.ts`). */
   kept?: Kept
+  /** Set on a lasting vote: the ids of its calls. */
+  calls?: readonly string[]
 }
 
 /** The deadline for the user's return. */

@@ -14,7 +14,7 @@ export function valuesOf(machine: MachineState, seats: readonly Seat[]): Values 
   return [...byName].map(([name, value]) => ({ name, value }))
 }
 
-function bytesOf(values: Verdict['values']): number {
+export function bytesOf(values: Verdict['values']): number {
   return (values ?? []).reduce((sum, { value }) => sum + value.length, 0)
 }
 
@@ -39,8 +39,8 @@ export function refuseValue(
 }
 
 /** Whether the barrier outlives its parties. Otherwise a page could never observe a phase that `wait()` has passed. */
-export function isRemembered({ last, count }: Barrier): boolean {
-  return Boolean(last && (count || last.values))
+export function isRemembered({ last, count, lasting }: Barrier): boolean {
+  return Boolean(lasting || (last && (count || last.values)))
 }
 
 /** The remembered barriers without parties that exceed the limits. They are those with the oldest tokens. */
@@ -49,8 +49,8 @@ export function overLimit(state: Barriers): Barrier[] {
   let bytes = 0
   return unused
     .sort((a, b) => b.token - a.token)
-    .filter(({ last }, i) => {
-      bytes += bytesOf(last?.values)
+    .filter(({ last, rounds }, i) => {
+      for (const verdict of rounds ?? [last]) bytes += bytesOf(verdict?.values)
       return i >= rememberedMax || bytes > rememberedBytesMax
     })
 }

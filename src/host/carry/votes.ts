@@ -1,0 +1,33 @@
+/** The lasting votes that a merge carries, with the rounds that they have passed (S19). */
+import { barrier } from '../../machine/barrier/barrier.js'
+import type { CarriedRound } from '../../machine/barrier/commands.js'
+import { callsIn, recordOf } from '../../machine/barrier/lasting.js'
+import { verdictSoFar } from '../../machine/barrier/phase.js'
+import type { MachineState } from '../../machine/machine.js'
+import { isSameRound, openRound } from '../../shared/round.js'
+
+/** A command for each kept round of each lasting barrier, the oldest first, and one for its open round. */
+export function roundsOf(machine: MachineState): CarriedRound[] {
+  return [...barrier.in(machine).values()].flatMap((one) => {
+    const { name, parties, share, timeout, stages, lasting, rounds = [] } = one
+    if (!lasting) return []
+    const options = { name, parties, share, timeout, stages, lasting, count: 'users' } as const
+    const all = [recordOf(one, verdictSoFar(machine, one)), ...rounds]
+    return all.reverse().map((round) => ({ type: 'barrier.carry', ...options, round }))
+  })
+}
+
+/** Whether that round is open in the room, which lacks one of its votes or withdrawals, or its verdict. */
+export function isNews({ name, round }: CarriedRound, room: MachineState): boolean {
+  const its = barrier.in(room).get(name)
+  const withdrawn = its?.withdrawn ?? []
+  const known = its ? [...withdrawn, ...callsIn(its)] : []
+  const lacksVote = round.calls.some((calls) => !calls.some((id) => known.includes(id)))
+  const lacks = lacksVote || round.seed !== undefined || round.withdrawn.some((id) => !withdrawn.includes(id))
+  return lacks && isSameRound(round, openRound(its))
+}
+
+/** Whether a carry of `one` would change a lasting barrier of `room`. */
+export function hasNews(one: MachineState, room: MachineState): boolean {
+  return roundsOf(one).some((round) => isNews(round, room))
+}
