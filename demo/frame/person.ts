@@ -26,6 +26,7 @@ const animals = (
 /** Other peers declare their names themselves; a longer one is not shown, characters. */
 const nameMax = 40
 const storageKey = 'comity-demo:name'
+const browserKey = 'comity-demo:browser'
 
 /** What another peer sent is checked before it is shown. */
 export function parsePerson(value: unknown): Person | null {
@@ -44,6 +45,18 @@ export async function claimPerson(): Promise<Person> {
   remember(storageKey, person)
   if (!first) remember(storageKey, person, 'localStorage')
   return person
+}
+
+/** The user of this tab's person. Two browsers may draw the same name, so it begins with an id of the browser. */
+export function userOf({ name }: Person): string {
+  const browser = recall(browserKey, 'localStorage') ?? crypto.randomUUID()
+  remember(browserKey, browser, 'localStorage')
+  return `${browser} ${name}`
+}
+
+/** The name in a result of `userOf`. */
+export function nameIn(user: string): string {
+  return user.slice(user.indexOf(' ') + 1).slice(0, nameMax)
 }
 
 async function claimAny(known: readonly (Person | null)[]): Promise<Person> {

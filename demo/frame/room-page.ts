@@ -12,7 +12,7 @@ import { MemberNews } from './member-news.js'
 import { takeInvitation } from './pairing/address.js'
 import { Devices } from './pairing/devices.js'
 import { Panel } from './panel.js'
-import { chip, claimPerson, Directory, type Person } from './person.js'
+import { chip, claimPerson, Directory, type Person, userOf } from './person.js'
 import { connectRecovery, decideWithoutServer } from './recovery.js'
 import { type Describe, listUnmerged, tellOfResets } from './reset-notice.js'
 import { roomBehind } from './room-link.js'
@@ -44,6 +44,8 @@ export interface Content {
   readonly pause: string
   /** False: the person can go on without one. */
   readonly needsMajority?: boolean
+  /** Each tab's person is a user of its own. Default: the browser is the user. */
+  readonly countsPeople?: boolean
 }
 
 /** Joins the room that the address names. A failure is shown in the status line. */
@@ -82,6 +84,7 @@ export async function openRoomPage(content: Content): Promise<void> {
       create: invitation === null,
       links,
       state: self,
+      ...(content.countsPeople && { user: userOf(self) }),
       until: 'local',
       warnOfUnsaved: true,
       partition,

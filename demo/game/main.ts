@@ -107,14 +107,15 @@ class GamePage {
   }
 
   get #part(): Part {
-    const { own, turn, game } = this.#table
-    const { status, peerId } = this.#page.room
+    const { own, ownState, game } = this.#table
+    const { status } = this.#page.room
     if (status !== 'ready') return 'out'
     if (!this.#seat) return this.#isWatching ? 'watching' : 'colorless'
     if (!own.party || !game.isLoaded) return 'entering'
-    const state = turn.current.parties.find((party) => party.peerId === peerId)?.state
+    const state = ownState()
     if (state === 'absent') return 'away'
-    return state === 'arrived' && this.#choice !== null ? 'ready' : 'picking'
+    // After a reload the page no longer knows its field.
+    return state === 'arrived' && (this.#choice !== null || !own.move) ? 'ready' : 'picking'
   }
 
   /** The field that this page has picked in the open turn. */
@@ -179,6 +180,7 @@ let game: GamePage | null = null
 
 void openRoomPage({
   rooms: 'splash/',
+  countsPeople: true,
   show: (page) => {
     game = new GamePage(page)
     return () => game?.leave() ?? Promise.resolve()

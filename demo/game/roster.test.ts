@@ -16,15 +16,20 @@ function statesOf(...args: Parameters<typeof playersOf>) {
 }
 
 test('a player that a turn waits for is lost while it is out of reach', () => {
-  const members = names.map((peerId) => ({ peerId, connected: peerId !== 'Ben' }))
+  const members = names.map((peerId) => ({ peerId, user: peerId, connected: peerId !== 'Ben' }))
   expect(statesOf(match, [ben, ann], members, show)).toEqual(['Ann arrived 3', 'Ben lost 5', 'Cleo watching 3'])
 })
 
 test('a player that has stopped is watching, or gone: when it has left, and when it has crashed and is still a member', () => {
-  const members = names.map((peerId) => ({ peerId, connected: true }))
+  const members = names.map((peerId) => ({ peerId, user: peerId, connected: true }))
   const crashed = members.map((member) => ({ ...member, connected: member.peerId !== 'Cleo' }))
   const expected = ['Ann arrived 3', 'Ben due 5']
   expect(statesOf(match, [ann, ben], members, show)).toEqual([...expected, 'Cleo watching 3'])
   expect(statesOf(match, [ann, ben], crashed, show)).toEqual([...expected, 'Cleo gone 3'])
   expect(statesOf(match, [ann, ben], members.slice(0, 2), show)).toEqual([...expected, 'Cleo gone 3'])
+})
+
+test('a move shows under its player when its peer has gone', () => {
+  const unknown = (peerId: string) => ({ name: `Peer ${peerId}`, color: null, you: false })
+  expect(statesOf(match, [{ ...ann, peerId: '' }], [], unknown)).toEqual(['Ann arrived 3', 'Ben gone 5', 'Cleo gone 3'])
 })

@@ -1,6 +1,6 @@
 /** Which players a match has, and what each of them is doing: a pure function of the match, the barrier and the room's members. */
 import type { BarrierView, Member } from '../../src/index.js'
-import type { Shown } from '../frame/person.js'
+import { nameIn, type Shown } from '../frame/person.js'
 import { type Match, scoresOf } from './rules.js'
 
 /**
@@ -14,8 +14,8 @@ export interface Player extends Shown {
   readonly fields: number
 }
 
-type Parties = readonly Pick<BarrierView['parties'][number], 'peerId' | 'state'>[]
-type Present = Pick<Member, 'peerId' | 'connected'>
+type Parties = readonly Pick<BarrierView['parties'][number], 'peerId' | 'user' | 'state'>[]
+type Present = Pick<Member, 'peerId' | 'user' | 'connected'>
 
 /** The parties of the barrier, and the players that have stopped and left their paint, by colour. `show`: how a peer is shown. */
 export function playersOf(
@@ -25,9 +25,16 @@ export function playersOf(
   show: (peerId: string) => Shown,
 ): Player[] {
   const scores = scoresOf(match)
-  const playing = parties.map(({ peerId, state }) => {
-    const isLost = state === 'due' && members.some((member) => member.peerId === peerId && !member.connected)
-    return { ...show(peerId), state: isLost ? ('lost' as const) : state }
+  const playing = parties.map(({ peerId, user, state }) => {
+    // A move outlives its peer, so its player may have another peer by now, or none.
+    const peers = members.filter((member) => member.user === user)
+    const member = peers.find(({ connected }) => connected) ?? peers[0]
+    const isLost = state === 'due' && !member?.connected
+    const name = nameIn(user)
+    const shown = show(member?.peerId ?? peerId)
+    const painted = Object.entries(match.names).find(([, one]) => one === name)?.[0]
+    const color = shown.color ?? (painted ? Number(painted) : null)
+    return { ...shown, name, color, state: isLost ? ('lost' as const) : state }
   })
   const stopped = [...scores.keys()]
     .filter((color) => playing.every((player) => player.color !== color))

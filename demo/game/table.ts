@@ -3,7 +3,7 @@ import type { Party, Room } from '../../src/index.js'
 import { ActionRefusedError, replicate } from '../../src/reducer/index.js'
 import { nextEvent } from '../frame/dom.js'
 import type { Person } from '../frame/person.js'
-import { type Action, isOpen, type Move, rules } from './match.js'
+import { type Action, type Move, rules } from './match.js'
 
 /** A turn ends so long after its first move, ms: time to think, and not too long to wait for a player that has gone. */
 const turnFor = 20_000
@@ -13,23 +13,27 @@ export type Table = ReturnType<typeof openTable>
 export function openTable(room: Room<Person>, onChange: () => void, onError: (error: unknown) => void) {
   const game = replicate(room, 'splash', rules)
   // One party is enough, since a player may be alone. All that are there are waited for.
-  const barrier = room.barrier<Move>('splash', { parties: 1, timeout: turnFor })
+  const barrier = room.barrier<Move>('splash', { parties: 1, count: 'users', lasting: true, timeout: turnFor })
   const turn = barrier.observe()
   const own = { party: null as Party<undefined, Move> | null, move: null as Move | null }
-  let arrival = { withdraw: new AbortController(), ended: Promise.resolve() }
+  /** This page's last call, and the match that it is meant for. */
+  let arrival: { readonly withdraw: AbortController; readonly round: number } | undefined
 
   const dispatch = (action: Action): void =>
     void game.dispatch(action).catch((error) => error instanceof ActionRefusedError || onError(error))
   const playTurns = () => turn.subscribe(({ last }) => last && dispatch({ moves: [...last.values.values()] }))
+  const ownState = () => turn.current.parties.find(({ user }) => user === room.user)?.state
   game.loaded.then(playTurns, onError)
-  game.subscribe(({ round }) => own.move?.round === round || arrival.withdraw.abort())
+  // A move from before a reload still counts. Only a call's signal can take it back.
+  Promise.all([game.loaded, turn.loaded]).then(() => !arrival && ownState() === 'arrived' && arrive(), onError)
+  game.subscribe(({ round }) => arrival?.round === round || arrival?.withdraw.abort())
   for (const source of [game, turn]) source.subscribe(onChange)
 
-  /** Takes part in each turn until `signal` aborts. A page that slept too long loses its party, and joins again. */
+  /** Each turn waits for this player until `signal` aborts. A page that slept too long loses its party, and joins again. */
   async function sit(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const party = await barrier.join({ signal }).catch((error) => void (signal.aborted || onError(error)))
-      Object.assign(own, { party: party ?? null, move: null })
+      own.party = party ?? null
       onChange()
       // A refusal, such as for a member with older code, lasts until the members change.
       await (party ? nextEvent(party.signal, 'abort', signal) : nextEvent(room, 'memberschange', signal))
@@ -38,24 +42,20 @@ export function openTable(room: Room<Person>, onChange: () => void, onError: (er
     }
   }
 
-  async function arrive(party: Party<undefined, Move>, move: Move, signal: AbortSignal): Promise<void> {
-    // A party that has missed turns is led to the open one by arriving at the one that it missed.
-    while (party.phase < turn.current.phase) await party.arrive({ signal })
-    if (isOpen(move, game.current)) await party.arrive({ value: move, signal })
+  function arrive(value?: Move): void {
+    const withdraw = new AbortController()
+    arrival?.withdraw.abort()
+    arrival = { withdraw, round: game.current.round }
+    barrier.wait({ value, signal: withdraw.signal }).catch((error) => withdraw.signal.aborted || onError(error))
   }
 
   /** Picks a field, also in place of another one. The turn ends when all have picked one. */
   function pick(order: Omit<Move, 'round' | 'turn'>): void {
-    const [{ party }, { round, match }, withdraw] = [own, game.current, new AbortController()]
-    if (!party) return
-    const move = { ...order, round, turn: match.turn }
-    own.move = move
-    arrival.withdraw.abort()
-    const ended = arrival.ended.then(() => arrive(party, move, withdraw.signal))
-    const isWanted = (): boolean => !withdraw.signal.aborted && own.party === party && party.state !== 'lost'
-    arrival = { withdraw, ended: ended.catch((error) => void (isWanted() && onError(error))) }
+    const { round, match } = game.current
+    own.move = { ...order, round, turn: match.turn }
+    arrive(own.move)
     onChange()
   }
 
-  return { game, turn, own, sit, pick, restart: (): void => dispatch({ after: game.current.round }) }
+  return { game, turn, own, ownState, sit, pick, restart: (): void => dispatch({ after: game.current.round }) }
 }

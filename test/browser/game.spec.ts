@@ -30,7 +30,7 @@ async function nameOf(page: Page): Promise<string> {
   return (await page.locator('#me .chip-name').textContent()) ?? ''
 }
 
-test('three tabs and a spectator: a turn is played with the last move, and goes on without a tab that closes or reloads', async ({
+test('three tabs and a spectator: a turn is played with the last move, goes on without a tab that closes, and keeps a move over a reload', async ({
   context,
   demo,
 }) => {
@@ -62,8 +62,11 @@ test('three tabs and a spectator: a turn is played with the last move, and goes 
   await expectTurn([spectator, a, b], 3)
   await expect(a.getByTestId(/^player-/).getByText('gone')).toBeVisible()
 
-  await pick(a, middle)
+  await pick(b, middle)
+  await expect(b.getByTestId('title')).toHaveText(`Waiting for ${await nameOf(a)}`)
   await b.reload()
+  await expect(b.getByTestId('title')).toHaveText(`Waiting for ${await nameOf(a)}`)
+  await pick(a, middle)
   await expectTurn([spectator, a, b], 4)
   await expect(a.getByTestId(/^player-/).getByText('picking')).toHaveCount(2)
   await pick(a, middle)

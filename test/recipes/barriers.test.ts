@@ -1,7 +1,11 @@
 import { expect, it, vi } from 'vitest'
+import type { JoinOptions } from '../../src/index.js'
+import { observeSaving } from '../../src/mailbox/index.js'
+import { replicate } from '../../src/reducer/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { createNetwork } from '../../src/testing/index.js'
 import { withLease } from '../scenario/story.js'
-import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
+import { blankPage, blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
 const manual = ['docs/guide/barriers.md', 'docs/reference/barriers.md']
 
@@ -43,26 +47,44 @@ it('an arrival ends with leave(), and stays over a reload', async () => {
   expect(await story.end(ready(bob))).toEqual(['ada', 'bob'])
 })
 
-it('players get both moves at once, and a spectator sees them only then, also after all have reloaded', async () => {
-  const { story, tabs } = await people('game', 'ada', 'bob', 'eve')
-  const [ada, bob, eve] = tabs
-  const [show, play] = [vi.fn(), vi.fn()]
-  const watch = () => story.run(eve, blockOf(manual, 'show(ready'), { show })
-  const choose = (tab: SimTab, move: string) =>
-    story.start(tab, blockOf(manual, 'function choose'), { play }, `await choose('${move}')`)
-  await watch()
-  const first = choose(ada, 'rock')
-  await story.pass(1_000)
-  expect(show).toHaveBeenLastCalledWith(['ada'], undefined)
-  await story.end(choose(bob, 'paper'))
-  await story.end(first)
-  const moves = new Map(Object.entries({ ada: 'rock', bob: 'paper' }))
-  expect(play.mock.calls).toEqual(Array(2).fill([moves, play.mock.calls[0]?.[1]]))
-  await story.reload(ada, bob, eve)
-  show.mockClear()
-  await watch()
-  await story.pass(1_000)
-  expect(show).toHaveBeenLastCalledWith([], moves)
+it('the game waits for its Start button, hides open moves, and counts each round once for people who come in turn', async () => {
+  await using network = createNetwork()
+  const open = async (user: string) => {
+    const [tab, document] = [network.page(user), blankPage()]
+    const join = (name: string, options: JoinOptions) => tab.join(name, { ...options, user })
+    // The block ends when the game has started.
+    evaluate(blockOf(manual, 'Scissors'), { join, replicate, observeSaving, document }).catch(expect.unreachable)
+    // A page waits up to 15 s after others have left together.
+    for (let ms = 0; ms < 20_000 && !document.querySelector('pre'); ms += 100) await network.advance(100)
+    await network.settle()
+    const button = (text: string) => [...document.querySelectorAll('button')].find((one) => one.textContent === text)
+    const press = async (text: string) => {
+      button(text)?.click()
+      await network.settle()
+    }
+    return { tab, press, button, text: () => [...document.querySelectorAll('pre, p')].map((one) => one.textContent) }
+  }
+  const host = await open('ada')
+  await host.press('Start')
+  host.tab.close()
+  const bob = await open('bob')
+  expect(bob.text()).toEqual(['Players: 2', '', 'Saved'])
+  await bob.press('Start')
+  await bob.press('Rock')
+  expect(bob.text()).toEqual(['Player 1: 0 \nYou: 0 ', 'Round 1: you have moved', 'Saved'])
+  bob.tab.close()
+  const [ada, eve] = [await open('ada'), await open('eve')]
+  expect([eve.text(), eve.button('Rock')]).toEqual([
+    ['Player 1: 0 \nPlayer 2: 0 ', 'Round 1: 1 moved', 'Saved'],
+    undefined,
+  ])
+  await ada.press('Paper')
+  await ada.press('Scissors')
+  for (const { tab } of [ada, eve]) tab.close()
+  const again = await open('bob')
+  expect(again.text()).toEqual(['Player 1: 1 Paper\nYou: 0 Rock', 'Round 2: 1 moved', 'Saved'])
+  await again.press('Rock')
+  expect(again.text()).toEqual(['Player 1: 1 Scissors\nYou: 1 Rock', 'Round 3: 0 moved', 'Saved'])
 })
 
 it('everyone who is here votes, from any tab, and a latecomer is offered the next round', async () => {

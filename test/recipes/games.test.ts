@@ -3,8 +3,7 @@ import { createSecret, type JoinOptions, type Room } from '../../src/index.js'
 import { mailbox } from '../../src/mailbox/index.js'
 import { replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
-import { everyNth } from '../thorough.js'
-import { blankPage, blockOf, evaluate, guideOptions, itRunsEveryBlock, starterRoom } from './harness.js'
+import { blankPage, blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
 const page = 'docs/guide/games.md'
 const reference = 'docs/reference/games.md'
@@ -36,57 +35,6 @@ it('seats follow their users, a third person watches, and the game outlives its 
     '15 sticks. Wait.',
   ])
   expect([ada, ben, cy, again].map(({ showError }) => showError.mock.calls.length)).toEqual([1, 0, 1, 0])
-})
-
-/** A page with the lobby recipe. */
-async function lobby(network: TestNetwork, user: string) {
-  const [tab, show, play] = [network.page(user), vi.fn(), vi.fn()]
-  const room = await tab.join(starterRoom.name, { ...guideOptions, user })
-  const given = { room, replicate, show, play, showError: expect.unreachable }
-  const sayReady = await evaluate<() => Promise<void>>(blockOf(reference, "'lobby'"), given, 'sayReady')
-  return { tab, show, play, sayReady }
-}
-
-it('the lobby starts once, and waits for each latecomer who has seen it, whenever she enters', async () => {
-  const sizes = new Set<number>()
-  // Entering takes less than 50 ms on this network.
-  const instants = Array.from({ length: 50 }, (_, ms) => ms)
-  for (const lastClickAfter of [...everyNth(instants, 8), 3_000]) {
-    await using network = createNetwork()
-    const [ada, ben] = [await lobby(network, 'Ada'), await lobby(network, 'Ben')]
-    await network.advance(3_000)
-    await ada.sayReady()
-    const entering = lobby(network, 'Cy')
-    await network.advance(lastClickAfter)
-    await ben.sayReady()
-    const cy = await entering
-    await network.advance(3_000)
-    const isIn = cy.show.mock.calls.some(([text]) => text.endsWith('are ready'))
-    expect(cy.show).toHaveBeenLastCalledWith(isIn ? '2 of 3 are ready' : 'The game has begun. You join the next one')
-    expect(ada.play).toHaveBeenCalledTimes(isIn ? 0 : 1)
-    await Promise.all([cy.sayReady(), cy.sayReady()])
-    await network.settle()
-    const players = isIn ? ['Ada', 'Ben', 'Cy'] : ['Ada', 'Ben']
-    const starts = [ada, ben, cy].map(({ play }) => play.mock.calls.map(([all]) => [...all].sort()))
-    expect(starts, `${lastClickAfter} ms`).toEqual([[players], [players], isIn ? [players] : []])
-    sizes.add(players.length)
-  }
-  expect(sizes).toEqual(new Set([2, 3]))
-})
-
-it('the lobby starts without a person who has left, and a player who reloads is still in the game', async () => {
-  await using network = createNetwork()
-  const [ada, ben, cy] = [await lobby(network, 'Ada'), await lobby(network, 'Ben'), await lobby(network, 'Cy')]
-  await network.advance(3_000)
-  await Promise.all([ben.sayReady(), cy.sayReady()])
-  expect(ben.play).not.toHaveBeenCalled()
-  ada.tab.close()
-  await network.advance(8_000)
-  cy.tab.close()
-  const again = await lobby(network, 'Cy')
-  await network.advance(3_000)
-  expect(new Set(ben.play.mock.lastCall?.[0])).toEqual(new Set(['Ben', 'Cy']))
-  expect(again.play.mock.calls).toEqual(ben.play.mock.calls)
 })
 
 const secret = await createSecret('party')

@@ -94,7 +94,7 @@ it('the shopping list gets an item, and its tick reaches the other page', async 
   await eventually(() => expect(mine.element.querySelector('input')?.checked).toBe(true))
 })
 
-it('the agenda tells a person who enters after the first click that she joins the next round', async () => {
+it('the agenda waits for a person who enters after the first click, and counts the click of an unmounted page', async () => {
   const agenda = React.createElement(await component('Agenda'))
   const finishOf = ({ element }: View) => element.querySelectorAll('button')[1]
   const [first, second] = [renderIn(own, agenda), renderIn(other, agenda)]
@@ -102,10 +102,16 @@ it('the agenda tells a person who enters after the first click that she joins th
   finishOf(first)?.click()
   await eventually(() => expect(finishOf(first)?.disabled).toBe(true))
   const late = renderIn(await network.page().join(starterRoom.name, guideOptions), agenda)
-  await late.until(/item 1You join the next round$/)
+  await eventually(() => expect(finishOf(late)?.disabled).toBe(false))
+  first.show(null)
   finishOf(second)?.click()
+  await eventually(() => expect(finishOf(second)?.disabled).toBe(true))
+  const view = other.barrier('item', { parties: 2 }).observe()
+  await view.loaded
+  expect(view.current.parties.map(({ state }) => state).sort()).toEqual(['arrived', 'arrived', 'due'])
+  finishOf(late)?.click()
   await late.until(/item 2$/)
-  expect(finishOf(late)?.disabled).toBe(false)
+  expect(view.current.last?.arrived).toContain(own.user)
 })
 
 it("a guest's board follows the title, and says when it is not live or has ended", async () => {
