@@ -3,6 +3,7 @@ import type { Doc } from 'yjs'
 import { ComityError, ConflictError, editKey, type Lock, type Room } from '../../../src/index.js'
 import type { Replicated } from '../../../src/reducer/index.js'
 import type { Prng } from '../../../src/simulation/doubles/prng.js'
+import { roundIn, turnOptions } from './votes.js'
 import { type Kind, type Work, wordOf } from './work.js'
 
 /** What a page has open. */
@@ -102,7 +103,7 @@ export const calls: Readonly<Record<Kind, Call>> = {
     return true
   },
 
-  // `saved` speaks of writes, so each of these two writes a key after its grant or phase.
+  // `saved` speaks of writes, so each of these writes a key after its grant or phase.
   token: ({ room, holds }, work) =>
     room.locks.request('till', async (lock) => {
       holds(lock)
@@ -116,6 +117,16 @@ export const calls: Readonly<Record<Kind, Call>> = {
     // A barrier without values would be forgotten with its last party.
     work.number = (await app.room.barrier('round', { parties: 1 }).wait({ value: work.id })).phase
     return set(app, work, `round/${work.id}`)
+  },
+
+  async vote(app, work) {
+    const turn = app.room.barrier('turn', turnOptions)
+    if (turn.observe().isLoaded) work.round = roundIn(turn.observe().current)
+    const { phase, values } = await turn.wait({ value: work.id })
+    // Her first value stands, and that may be of another call.
+    if (values.get(app.person) !== work.id) return false
+    work.number = phase
+    return set(app, work, `turn/${work.id}`)
   },
 }
 

@@ -170,3 +170,22 @@ describe('[X7] the judge', () => {
     expect(await play()).toEqual(day)
   })
 })
+
+describe('[S19] the judge of lasting votes', () => {
+  const missed = new Error('phase 1 of the barrier "turn" went on without this arrival')
+  const viewAfter = (value?: string) =>
+    ({ phase: value ? 2 : 1, last: value ? { seed: 7, values: new Map([['Ann', value]]) } : null }) as never
+
+  it.each([
+    ['a round that has gone on without it', missed, 'other', []],
+    ['a round that has counted it', missed, 'Ann0', ['vote-rejected']],
+    ['a round that is open', missed, undefined, ['vote-rejected']],
+    ['a merge, without a reason', new Error('the room continued in another history'), 'other', ['vote-rejected']],
+  ])('judges a rejection in %s', (_, error, counted, expected) => {
+    const { judge, call, rules, ann } = court()
+    const work = Object.assign(call(ann, 'vote', ''), { round: '1 after undefined' })
+    judge.votes.rejected(work, error)
+    judge.votes.look(ann, viewAfter(counted))
+    expect(rules()).toEqual(expected)
+  })
+})

@@ -1,6 +1,7 @@
 /** The checker of a day. It knows only what pages have shown through the public API, and when the network failed. */
 import { Leases } from './leases.js'
 import type { Saving } from './saving.js'
+import { Votes } from './votes.js'
 import { describe, isOnList, isOnScreen, isWin, replaceableValue, rises, type Screen, type Work } from './work.js'
 
 export type Rule =
@@ -13,6 +14,7 @@ export type Rule =
   | 'own-key-listed'
   | 'lost-in-time'
   | 'held-twice'
+  | 'vote-rejected'
   | 'stuck'
   | 'uncaught'
 
@@ -64,6 +66,7 @@ export class Judge {
   /** By rule, all that has broken it: pieces of work, or else the moments. */
   readonly cases: Map<Rule, Set<Work | number>> = new Map()
   readonly leases: Leases
+  readonly votes: Votes = new Votes(this)
   readonly works: Work[] = []
   /** Things that were won twice, by whether the first win was saved when the second call began. */
   readonly doubleWins = { saved: 0, unsaved: 0 }

@@ -10,6 +10,7 @@ import type { Witness } from './judge.js'
 import type { Hold } from './leases.js'
 import type { Saving } from './saving.js'
 import type { Person, Town } from './town.js'
+import { turnOptions } from './votes.js'
 import { describe, isOnScreen, type Kind, type Screen, type Work } from './work.js'
 
 /** The time between two looks at the screen, ms. A change of `saving` is seen at once. */
@@ -214,6 +215,8 @@ export class Tab {
     if (!room) return
     this.#saving = this.#town.savingOf(room)
     this.#town.judge.look(this.#witness, this.isReady, this.#saving, this.#screen())
+    const turn = room.barrier('turn', turnOptions).observe().current
+    if (turn.isLive && this.#saving === 'saved') this.#town.judge.votes.look(this.#witness, turn)
     if (this.#hasCounted || !this.isReady || this.#saving !== 'saved') return
     this.#hasCounted = true
     const { now } = this.#town.world
@@ -332,7 +335,10 @@ export class Tab {
     const reason = error instanceof LockLostError ? ` (${error.reason})` : ''
     const what = `${this.name}: ${work ? `${work.id} (${call})` : call} rejects with`
     this.#town.tell(`${what} ${error}`, work)
-    if (error instanceof ComityError)
+    // The key that follows a vote is a write like any other.
+    const isVote = work?.kind === 'vote' && work.number === undefined && error instanceof ComityError
+    if (isVote && judge.votes.rejected(work, error)) figures.rejected('vote: its round went on', false)
+    else if (error instanceof ComityError)
       figures.rejected(`${call}: ${error.code}${reason}`, judge.leases.rejected(`${what} ${error.name}${reason}`, work))
     else judge.convict('uncaught', `${this.name}: ${call} rejects with ${(error as Error)?.stack}`, work)
   }

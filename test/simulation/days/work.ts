@@ -2,7 +2,7 @@
 import type { Unmerged, Value } from '../../../src/index.js'
 
 /** The calls that win something: only one person may get that seat, slot or number. */
-export const wins = ['seat', 'booking', 'ticket', 'token', 'phase'] as const
+export const wins = ['seat', 'booking', 'ticket', 'token', 'phase', 'vote'] as const
 /** The calls that a page may make without the others (X10). */
 export const writes = ['note', 'deletion', 'own', 'shared', 'list', 'edit', 'variable', 'move', 'text'] as const
 
@@ -21,6 +21,8 @@ export interface Work {
   key: string
   /** What it has won: the number of a seat, slot, ticket, token or phase. */
   number?: number
+  /** The round that its page showed at the call of a lasting vote. */
+  round?: string
   /** When its call resolved. */
   doneAt?: number
   /** When a page of its browser first showed it under `local`, and under `saved`. */
@@ -48,9 +50,9 @@ export function isWin({ kind }: Work): boolean {
   return wins.some((one) => one === kind)
 }
 
-/** True for a ticket, token or phase. Each has to be above all earlier ones. */
+/** True for a ticket, a token, or the phase of either barrier. Each has to be above all earlier ones. */
 export function rises({ kind }: Work): boolean {
-  return kind === 'ticket' || kind === 'token' || kind === 'phase'
+  return kind === 'ticket' || kind === 'token' || kind === 'phase' || kind === 'vote'
 }
 
 /** The value that the screen has in the work's place, if later work may replace that value. */
