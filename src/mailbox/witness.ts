@@ -251,7 +251,7 @@ export class Witness {
     // Probes that went out on a socket that was lost since then prove nothing.
     const isVoid = (): boolean => {
       const facts = this.#facts()
-      return facts.state !== 'sure' || facts.changedAt !== changedAt || awaitsElection(facts)
+      return this.isCutOff || facts.changedAt !== changedAt || awaitsElection(facts)
     }
     if (!this.isCutOff && ((await links()?.reasonAgainstFork()) || (await this.#followsBox(isVoid)) || isVoid())) return
     await peer.connection.call(ownFork)
