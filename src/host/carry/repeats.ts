@@ -9,6 +9,7 @@ import type { CarriedChange } from '../../machine/store/command.js'
 import { originOf } from '../../machine/store/origins.js'
 import type { Entry } from '../../raft/entry.js'
 import type { Raft } from '../../raft/raft.js'
+import { clockCovers } from '../../shared/dots.js'
 
 /** The `numbers` of an ended store. `machine` has applied all of `log`. */
 export function numbersIn(log: readonly Entry[], { store }: MachineState, partsAt: number): Map<string, NumberedWrite> {
@@ -29,8 +30,10 @@ export function withRepeats(ended: EndedStore, { store }: MachineState, raft: Pi
     const [session, number = 0] = entry ? writeIn(entry) : []
     if (!own || !origin || session !== own[0]) return change
     const [dot] = origin.dots
-    if (own[2] && own[1] <= number) return { ...change, dots: [dot] }
-    return own[1] >= number ? { ...change, dots: [...change.dots, dot] } : change
+    if (own[1] >= number) return { ...change, dots: own[2] && own[1] === number ? [dot] : [...change.dots, dot] }
+    // The room has had this write before its own, which the ended history still lacks.
+    const isRepeated = own[2] && !clockCovers(store.origins.clock, change.dots[0])
+    return isRepeated ? { ...change, dots: [[dot[0], dot[1] - 1]] } : change
   })
   return { ...ended, changes }
 }
