@@ -103,7 +103,9 @@ export interface JoinOptions<P = DeclaredState> {
    * - `wait` (the default): they wait, limited by `signal` and `timeout`.
    * - `reject`: they reject with `NoQuorumError` and send nothing, also if no room was found within
    *   1.5 s. A write that was already sent when the quorum was lost rejects with
-   *   `OutcomeUnknownError`. `verify`, `upgrade` and `downgrade` of a lock always wait.
+   *   `OutcomeUnknownError`. `verify`, `upgrade` and `downgrade` of a lock always wait. In an
+   *   offline draft (see the option `witness` of `mailbox`) reads and plain writes resolve, and only
+   *   decisions reject.
    */
   whenNoQuorum?: 'wait' | 'reject'
   /**
@@ -131,10 +133,11 @@ export interface JoinOptions<P = DeclaredState> {
    *   lock holders until the groups meet, and a conflicting write ends in `room.unmerged`. Do not
    *   guard outside resources with the tokens of such a room.
    * - `reopen`: it goes on only at the start of a visit, about 3 s after signaling has answered, if
-   *   its browser has the room and no keeper is a member. Later it waits, so a split alone gives a
-   *   lock no second holder. A page that opens, reloads or wakes while it cannot find the holder may
-   *   become one. When they meet, either may lose the lock. Without a mailbox or a keeper, people who
-   *   come in turn work apart too. `defaults` sets this value.
+   *   its browser has the room and no keeper is a member. A page that opens, reloads or wakes while
+   *   it cannot find a lock's holder may become a second one. When they meet, either may lose the
+   *   lock. Without a mailbox or a keeper, people who come in turn work apart too. Later in a visit
+   *   the page waits, unless its mailbox has a witness, as with `defaults: '2027-02'`: then a page
+   *   that reaches signaling goes on at any time. `defaults` sets this value.
    */
   partition?: 'pause' | 'continue' | 'reopen'
   /**
