@@ -10,7 +10,8 @@ type Options = NodeJoinOptions & Pick<SignalingServerOptions, 'relay'>
 /** What a thread does. The result goes to the main thread. */
 const jobs = {
   async visit(options: Options): Promise<string[]> {
-    const room = await join('room', options)
+    // On a busy machine a join is slow enough for a notice in the console, which the tests expect to be empty.
+    const room = await join('room', { ...options, onWaiting() {} })
     await room.locks.request('door', () => room.counter('visits').add(1))
     const links = room.members.current.flatMap(({ link }) => link ?? [])
     await room.leave()
@@ -63,7 +64,7 @@ const stories: Record<string, (options: Options) => Promise<void>> = {
     const { thread, result } = await inThread('keep', options)
     if (typeof result !== 'string') return say(result)
     await jobs.visit({ signaling: result })
-    const room = await join('room', { signaling: result })
+    const room = await join('room', { signaling: result, onWaiting() {} })
     say({ visits: await room.counter('visits').add(1), links: room.members.current.flatMap(({ link }) => link ?? []) })
     await room.leave()
     await end(thread)
