@@ -13,7 +13,7 @@ import type { MailboxStorage } from '../shared/mailbox.js'
 import { readUnsent } from '../shared/read-unsent.js'
 import { installed, type UnsentWorkOptions } from '../shared/unsent-marks.js'
 import { isAddress, quoteAddress } from './address.js'
-import { checkOptions, type MailboxOptions } from './options.js'
+import { checkOptions, type MailboxOptions, type MayBeIndex } from './options.js'
 import { PageMailbox } from './page-mailbox.js'
 import { Saving } from './saving.js'
 import type { MailboxStatus, SavingStatus } from './status.js'
@@ -30,7 +30,7 @@ const savings = /* @__PURE__ */ new WeakMap<EntryPeer, Saving>()
  * `where` is the address of a signaling server that has mailboxes, such as `'/signal'`, or a storage of the app.
  * `options` are those of `MailboxOptions`. The call opens nothing, so it may stand inline in a render. Throws `TypeError`.
  */
-export function mailbox(where: string | URL | MailboxStorage, options?: MailboxOptions): Mailbox {
+export function mailbox(where: string | URL | MailboxStorage, options?: MailboxOptions & MayBeIndex): Mailbox {
   const storage = where instanceof URL ? where.href : where
   const isUrl = typeof storage === 'string'
   if (isUrl ? !isAddress(storage) : !isStorage(storage))

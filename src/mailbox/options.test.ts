@@ -10,6 +10,10 @@ it('refuses options of the wrong type by their name', () => {
     )
 })
 
+it('can be the callback of map, which passes an index', () => {
+  expect(['/one', '/two'].map(mailbox).map(({ url }) => url)).toEqual(['/one', '/two'])
+})
+
 it('takes each option from the dated defaults, unless it is given', () => {
   const defaults = { mailbox: { changes: true, witness: true } }
   expect(settingsOf({}, undefined)).toEqual({ changes: false, witness: false })

@@ -14,11 +14,19 @@ export interface MailboxOptions {
   witness?: boolean | undefined
 }
 
+/**
+ * Lets `servers.map(mailbox)` compile: a number fits a type of optional members only if it has one of them. A union with
+ * `number` would break each wrapper that reads the options.
+ */
+export interface MayBeIndex {
+  readonly toFixed?: unknown
+}
+
 export type MailboxSettings = Readonly<Record<keyof MailboxOptions, boolean>>
 
-/** Returns a copy. Throws `TypeError`. */
+/** Returns a copy. A number is the index that `servers.map(mailbox)` passes, and sets nothing. Throws `TypeError`. */
 export function checkOptions(options: unknown): MailboxOptions {
-  const given = checkMembers(options, 'options')
+  const given = checkMembers(typeof options === 'number' ? {} : options, 'options')
   const flag = (name: keyof MailboxOptions): boolean | undefined => {
     const value = given[name]
     if (value === undefined || typeof value === 'boolean') return value

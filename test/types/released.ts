@@ -1,5 +1,6 @@
 /** Programs of different releases that use one type, which all have to compile. Never run. */
-import type { Room } from '../../src/index.js'
+import { type ForgetIfSavedOptions, type ForgetOptions, forget, type Room } from '../../src/index.js'
+import { type Mailbox, type MailboxOptions, mailbox } from '../../src/mailbox/index.js'
 import { type ReducerError, type ReplicateOptions, type Rules, replicate } from '../../src/reducer/index.js'
 import {
   createSignalingServer,
@@ -101,4 +102,39 @@ export async function usesServerOf070(server: SignalingServer): Promise<void> {
 export async function usesServerOf080(server: SignalingServer): Promise<void> {
   const { needsRecovery } = await server.removeUser('room', 'ann')
   if (needsRecovery) await server.deleteRoom('room')
+}
+
+export const mapsServersAs0110 = (servers: string[]): Mailbox[] => [
+  ...servers.map(mailbox),
+  ...Array.from(servers, mailbox),
+]
+
+export const wrapsMailboxOf0110: typeof mailbox = (where) => mailbox(where)
+
+export const wrapsMailboxOf0120: typeof mailbox = (where, options) => mailbox(where, { ...options, witness: false })
+
+export function passesMailboxOptionsOf0120(given: Parameters<typeof mailbox>): MailboxOptions | undefined {
+  mailbox(...given)
+  mailbox('/signal', {} as MailboxOptions)
+  // @ts-expect-error the options are an object
+  mailbox('/signal', true)
+  return given[1]
+}
+
+export const wrapsForgetOf0110: (typeof forget)[] = [
+  (room, options) => (options.acceptDataLoss ? forget(room, options) : Promise.resolve()),
+  (room, { acceptDataLoss }) => forget(`app/${room}`, { acceptDataLoss }),
+]
+
+export const wrapsForgetOf0120: (typeof forget)[] = [
+  (room, options) => forget(room, 'ifSaved' in options ? { ifSaved: options.ifSaved } : options),
+  (room, options) => forget(room, 'acceptDataLoss' in options ? (options satisfies ForgetOptions) : { ifSaved: true }),
+  (room: string, options: ForgetOptions | ForgetIfSavedOptions) => forget(room, options),
+]
+
+export async function forgetsAs0120(given: Parameters<typeof forget>): Promise<void> {
+  await forget(...given)
+  await forget('room', { acceptDataLoss: true, ifSaved: true })
+  // @ts-expect-error one of the two options is required
+  await forget('room', {})
 }
