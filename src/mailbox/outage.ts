@@ -66,7 +66,18 @@ export class Outage {
   /** Why the box cannot be reached, as long as no request has failed. */
   get offline(): ComityError | undefined {
     if (!this.look().isSilent || !this.#parts.peer.hasSignaling) return undefined
-    return new MailboxError('unreachable', 'this page is offline, or no signaling server answers')
+    return this.error
+  }
+
+  /** Says why signaling is silent. A box that has answered since then shows that the page is not offline. */
+  get error(): MailboxError {
+    const { error, readAt } = this.#reader
+    const isOffline = this.#isOffline()
+    const seen =
+      isOffline || error || readAt <= this.#changedAt
+        ? 'this page is offline, or no signaling server answers'
+        : 'the mailbox answers, but signaling does not'
+    return new MailboxError('unreachable', isOffline ? seen : `${seen}. A firewall or proxy may block WebSockets`)
   }
 
   /** For a page that has read the box: set if its room waits for other members. */

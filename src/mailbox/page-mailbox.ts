@@ -8,7 +8,7 @@ import type { MailboxStorage } from '../shared/mailbox.js'
 import { Box } from './box.js'
 import { CatchUp } from './catch-up.js'
 import { MailedDocuments } from './documents.js'
-import { MailboxError } from './error.js'
+import type { MailboxError } from './error.js'
 import { groundOf, marksOf } from './ground.js'
 import { HandOver } from './hand-over.js'
 import { Opening } from './opening.js'
@@ -236,8 +236,7 @@ export class PageMailbox implements OpenMailbox {
     if (this.#isJoining || this.#isUnused) return Number.POSITIVE_INFINITY
     if (this.#now < this.#retryAt) return this.#retryAt
     // X10: a draft neither carries a copy nor becomes one. The next visit reads first.
-    if (this.#witness?.isCutOff)
-      throw new MailboxError('unreachable', 'this page is offline, or no signaling server answers')
+    if (this.#witness?.isCutOff) throw this.#outage.error
     if (visit.stage === 'begun' || visit.stage === 'listed' || reader.error || this.#wantsRead) {
       await reader.reading
       const isDue = reader.error || this.#wantsRead

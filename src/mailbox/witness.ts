@@ -184,7 +184,7 @@ export class Witness {
   }
 
   get #mayFound(): boolean {
-    return this.#parts.peer.joining.create && (this.#box.listed === null || Boolean(this.#reader.error))
+    return this.#parts.peer.joining.create && (!this.#box.listed || Boolean(this.#reader.error))
   }
 
   #enter(state: WitnessFacts['state']): void {

@@ -182,7 +182,7 @@ export interface WitnessFacts {
   /** A call waits that a draft can serve, or the page has never been ready. */
   readonly wantsDraft: boolean
   readonly hasRoom: boolean
-  /** The page has `create`, and the box has not answered. */
+  /** The page has `create`, and the box is empty or has not answered. */
   readonly mayFound: boolean
   /** A merge would end a hold or a decision of this page, whose lease still runs. No write needs the disk at once. */
   readonly keepsLease: boolean
