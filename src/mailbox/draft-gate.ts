@@ -1,12 +1,10 @@
-/** Keeps decisions out of a draft (X10). A draft takes what optimistic views show, and each other command waits here. */
+/** Keeps decisions out of a draft (X10). Each command that its call has not declared as drafted waits here. */
 import { NoQuorumError, OutcomeUnknownError } from '../client/errors.js'
 import { type Gate, keysOf } from '../client/page/connection/calls.js'
 import type { PagePeer } from '../client/page/peer.js'
 import type { Call } from '../contract/messages.js'
 import { reducerPrefixOf } from '../shared/reducer-copy.js'
-
-const message =
-  'this page reaches no signaling server, so it waits with locks, counters, comparisons and other decisions'
+import { EndedRevisions } from './ended-revisions.js'
 
 /**
  * `draft`: decisions wait. `shut`: all commands wait, since the draft is about to end and would leave their outcome unknown.
@@ -21,6 +19,8 @@ export interface GateOwner {
   /** Calls `show`. The calls of a visit go on before the page's listeners hear that it is ready. */
   look(): void
   isCutOff(): boolean
+  /** True if the page is cut off from its box alone. */
+  lacksBox(): boolean
   /** A decision is about to go out. Calls `show` if the page has to list its box first. */
   check(): void
 }
@@ -37,6 +37,7 @@ type AnyCommand = Parameters<Gate['refuse']>[0]
 export class DraftGate implements Gate {
   readonly #peer: PagePeer
   readonly #owner: GateOwner
+  readonly #revisions: EndedRevisions
   #state: GateState = 'open'
   /** The page lists its box. Decisions wait, and all calls behind them, so that they keep their order. */
   #isChecking = false
@@ -49,11 +50,13 @@ export class DraftGate implements Gate {
   #host = 0
   #reads = 0
   #hasWarned = false
+  #hasNamedWrite = false
   readonly #roundTrip = { type: 'view', primitive: 'store', name: '-', consistency: 'linearizable' } as const
 
   constructor(peer: PagePeer, owner: GateOwner) {
     this.#peer = peer
     this.#owner = owner
+    this.#revisions = new EndedRevisions(peer.connection)
     peer.connection.calls.gate = this
   }
 
@@ -103,9 +106,13 @@ export class DraftGate implements Gate {
     this.#tellWhy()
   }
 
+  keeps(keys: readonly string[]): boolean {
+    return this.#state === 'draft' && this.#isBehind(keys)
+  }
+
   refuse(command: AnyCommand): void {
     this.#owner.look()
-    if (this.#state === 'draft' && this.#mustWait(command)) throw new NoQuorumError([], message)
+    if (this.#state === 'draft' && this.#mustWait(command)) throw new NoQuorumError([], this.#message)
   }
 
   holds(command: AnyCommand, retry: () => void, isWrite = false): boolean {
@@ -114,6 +121,7 @@ export class DraftGate implements Gate {
     const isDecision = !mustWait && !this.#isDrafted(command) && !isTick(command)
     if (isDecision) this.#owner.check()
     if (!mustWait && !(this.#isChecking && (isDecision || this.isWaiting))) return false
+    if (this.#isDrafted(command)) this.#nameWrite(keysOf(command))
     this.#hold(namesOf(command), retry, isWrite)
     return true
   }
@@ -138,6 +146,7 @@ export class DraftGate implements Gate {
       const retry = (): void =>
         resolve(holds ? (connection.call(call, holds) as Promise<T>) : connection.calls.send(call, post))
       if (call.type === 'write') {
+        this.#revisions.restate(call.command)
         if (!this.holds(call.command, retry, true)) resolve(this.#write(call, post))
       } else if (this.#isChecking ? this.isWaiting : call.type === 'view' && this.#isBehind([call.name]))
         this.#hold([], retry)
@@ -208,23 +217,33 @@ export class DraftGate implements Gate {
     return this.#held.some((one) => one.names.some((name) => names.includes(name)))
   }
 
-  /** Plain writes, updates and edits, with the locks that those two take. */
   #isDrafted(command: AnyCommand): boolean {
-    const { owner, names, fence } = command as { owner?: unknown; names?: string[]; fence?: { name: string } | null }
-    if (names) return owner === 'comity:edit' || names.every((name) => name.startsWith('comity:update:'))
-    const [shown] = this.#peer.connection.predictions.ofCommand.get(command) ?? []
-    return Boolean(shown && (!fence || fence.name === shown.key))
+    return this.#peer.connection.calls.drafted.has(command)
+  }
+
+  get #message(): string {
+    const what = this.#owner.lacksBox() ? 'mailbox' : 'signaling server'
+    return `this page reaches no ${what}, so it waits with locks, counters, comparisons and other decisions`
+  }
+
+  #nameWrite(keys: readonly string[]): void {
+    if (this.#hasNamedWrite || !this.keeps(keys) || !this.#owner.isCutOff()) return
+    this.#hasNamedWrite = true
+    const key = JSON.stringify(keys[0]?.slice(0, 100))
+    this.#peer.warn(`is cut off, and a write of ${key} is only in memory: it waits behind a decision on that key.`)
   }
 
   #hold(names: readonly string[], run: () => void, isWrite = false): void {
     this.#held.push({ names, run, isWrite })
     this.#tellWhy()
+    if (this.keeps(names)) this.#peer.connection.calls.serve()
   }
 
   /** A room that is not ready says why by itself. */
   #tellWhy(): void {
     const { connection, waiting } = this.#peer
     if (this.#held.length === 0 || !this.#owner.isCutOff() || connection.status?.phase !== 'ready') return
+    const message = this.#message
     if (waiting.tell({ reason: 'no-quorum', missing: [], message }) || this.#hasWarned) return
     this.#hasWarned = true
     this.#peer.warn(`is cut off: ${message}. Pass onWaiting to join() to tell the user.`)

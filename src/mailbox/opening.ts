@@ -54,6 +54,8 @@ export interface OpeningEvents {
 export class Opening implements VisitStart {
   /** The download under way. */
   progress: Progress | undefined
+  /** The page has drafted for want of its box. The tries go on in that draft, and in the visit that follows it. */
+  keepsTries = false
   readonly #parts: MailboxParts
   readonly #goingOn: GoingOn
   readonly #box: Box
@@ -96,6 +98,13 @@ export class Opening implements VisitStart {
 
   set hasRoom(hasRoom: boolean) {
     this.#goingOn.hasRoom = hasRoom
+  }
+
+  /** As in `WitnessFacts`. */
+  get lacksBox(): boolean {
+    const waited = this.#now - (this.#triesSince ?? this.#now)
+    const isLacking = this.#reader.error ? this.#mayRecover : this.#box.listed === null
+    return isLacking && waited >= answerWithin && waited < failingFor
   }
 
   begin(hasSlept?: boolean): void {
@@ -223,6 +232,8 @@ export class Opening implements VisitStart {
   get #mayRecover(): boolean {
     const reason = (this.#reader.error as MailboxError | undefined)?.reason
     if (reason !== 'unreachable' && reason !== 'limit') return false
+    // Without a draft, only a room that goes on stores the writes of a page that leaves.
+    if (!this.#events.hasWitness && this.#parts.peer.isIdle) return false
     return this.#triesSince === null || this.#now < this.#triesSince + failingFor
   }
 
@@ -258,7 +269,7 @@ export class Opening implements VisitStart {
   }
 
   #forgetTries(): void {
-    this.#triesSince = null
+    if (!this.keepsTries) this.#triesSince = null
     this.#silent = []
   }
 

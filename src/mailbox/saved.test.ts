@@ -223,11 +223,11 @@ describe('[X7] a box that fails', () => {
       storage.before = () => Promise.reject(new Error('HTTP 503'))
       const reasons: Waiting[] = []
       const ben = await open('ben', { onWaiting: (why) => reasons.push(why) })
-      const seat = ben.room.store.update('seat', (owner) => owner ?? 'ben')
+      const seat = ben.room.store.compareAndSet('seat', { revision: 0 }, 'ben')
       await network.advance(5_000)
       expect(reasons.at(-1)).toMatchObject({ reason: 'loading', message: expect.stringContaining('503') })
       storage.before = () => {}
-      expect((await trip.done(seat)).value).toBe('ann')
+      expect(await trip.done(seat)).toBe(false)
     },
   )
 

@@ -3,14 +3,20 @@
  * reaches neither is *cut off*, and its history is a draft. This file gathers the facts for `witnessRules`, and takes their steps.
  */
 import type { MailboxParts } from '../client/page/mailbox.js'
-import type { VisitStart } from '../client/page/waiting/going-on.js'
-import { awaitsElection, failingFor, type WitnessFacts, witnessRules } from '../client/page/waiting/rules.js'
+import {
+  awaitsElection,
+  failingFor,
+  readAgainAfter,
+  type WitnessFacts,
+  witnessRules,
+} from '../client/page/waiting/rules.js'
 import { knowsKeeper } from '../client/page/waiting/waiting.js'
 import type { MemberRecord } from '../contract/messages.js'
 import { elapsedAtMost, type Instant, type Timer } from '../shared/instant.js'
 import type { Box } from './box.js'
 import { BoxCheck } from './box-check.js'
 import { DraftGate, ownFork } from './draft-gate.js'
+import type { Opening } from './opening.js'
 import type { Outage } from './outage.js'
 import type { Reader } from './reader.js'
 
@@ -28,7 +34,7 @@ const ignore = (): void => {}
 
 export class Witness {
   readonly #parts: MailboxParts
-  readonly #start: VisitStart
+  readonly #start: Opening
   readonly #reader: Reader
   readonly #box: Box
   readonly #outage: Outage
@@ -44,6 +50,8 @@ export class Witness {
   #retryAt = 0
   #pingAt = 0
   #wasReady = false
+  /** A draft reads its box. */
+  #isReading = false
   /** The room has been ready while signaling answered. */
   #wasReadyOnline = false
   /** The host has yet to begin the visit after signaling's return. */
@@ -55,7 +63,7 @@ export class Witness {
   #lookedAt: Instant | undefined
   #timer: Timer | undefined
 
-  constructor(parts: MailboxParts, start: VisitStart, box: Box, reader: Reader, outage: Outage) {
+  constructor(parts: MailboxParts, start: Opening, box: Box, reader: Reader, outage: Outage) {
     const { peer } = parts
     this.#parts = parts
     this.#start = start
@@ -70,6 +78,7 @@ export class Witness {
     this.#gate = new DraftGate(peer, {
       look: this.look,
       isCutOff: () => this.#state === 'cut-off',
+      lacksBox: () => start.keepsTries,
       check: () => this.#checkBox(),
     })
     const lookInDoubt = (): unknown => this.isCutOff && this.look()
@@ -113,7 +122,7 @@ export class Witness {
     let facts = this.#facts()
     for (let step = goingOn.decide(witnessRules, facts); step !== 'wait'; step = goingOn.decide(witnessRules, facts)) {
       if (step === 'be-sure') this.#enter('sure')
-      else if (step === 'cut-off') this.#enter('cut-off')
+      else if (step === 'cut-off') this.#enter('cut-off', facts.lacksBox)
       else if (step === 'visit') this.#enter('returning')
       else if (step === 'ask-group') this.#askGroup()
       else if (step === 'ask-host') this.#askHost()
@@ -121,6 +130,9 @@ export class Witness {
       else this.#fork(step)
       facts = this.#facts()
     }
+    if (this.isCutOff && facts.lacksBox) this.#tryBox()
+    // Not at the end of a draft, since the host that follows a merge tries the same box.
+    if (this.#state === 'sure' && facts.isReady) this.#start.keepsTries = false
     // A page that has just started may be cut off, and not know it yet.
     const mayBeCutOff = this.isCutOff || !(facts.isAnswered || facts.hasCompany || facts.knowsKeeper)
     const usual = this.#isWaking ? 'waking' : 'open'
@@ -136,6 +148,17 @@ export class Witness {
     if (this.#state === 'sure' && votesAlone && found.answer && !knowsKeeper(found)) this.#check.begin()
   }
 
+  /** No visit is under way in a draft, so the draft finds out when its box is back. */
+  #tryBox(): void {
+    const reader = this.#reader
+    if (this.#isReading || !reader.error || this.#now < reader.readAt + readAgainAfter) return
+    this.#isReading = true
+    void reader.read().then(() => {
+      this.#isReading = false
+      this.look()
+    })
+  }
+
   #facts(): WitnessFacts {
     const { peer } = this.#parts
     const [{ connection }, outage] = [peer, this.#outage]
@@ -147,6 +170,7 @@ export class Witness {
     const company = isDoubtful ? [] : this.#abroad.filter(({ connected }) => connected)
     const isReady = status?.phase === 'ready'
     if (isAnswered) this.#group = undefined
+    else this.#start.keepsTries = false
     if (status?.phase !== 'no-quorum') this.#lostAt = never
     else if (this.#lostAt === never) this.#lostAt = this.#pingAt = now
     if (isReady) this.#triedSince = never
@@ -179,6 +203,8 @@ export class Witness {
       wantsDraft: hasCalls || (!this.#wasReady && !peer.isIdle),
       // Until the worker runs, no look-up is under way that a founding could skip.
       mayFound: found.hasIdentity && this.#mayFound,
+      lacksBox: isAnswered && this.#start.lacksBox,
+      hasWrites: this.#start.hasRoom && connection.predictions.isWaiting,
       keepsLease: this.isCutOff && !needsDisk && this.#gate.keepsLease,
     }
   }
@@ -187,8 +213,9 @@ export class Witness {
     return this.#parts.peer.joining.create && (!this.#box.listed || Boolean(this.#reader.error))
   }
 
-  #enter(state: WitnessFacts['state']): void {
+  #enter(state: WitnessFacts['state'], lacksBox = false): void {
     const { connection } = this.#parts.peer
+    this.#start.keepsTries ||= lacksBox
     if (state === 'cut-off' && this.#state === 'sure') this.#history = connection.status?.history
     if (state === 'cut-off') this.#stopReading()
     this.#state = state
@@ -222,6 +249,7 @@ export class Witness {
       this.look()
     }
     this.#isWaking = true
+    this.#start.keepsTries = false
     this.#check.paused()
     ask().then(ask).then(answered, answered)
   }

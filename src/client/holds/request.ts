@@ -151,7 +151,8 @@ export class Request<K extends Command['type']> {
         const send = (): unknown => connection.call(call).then(resolve, reject)
         // The release of the last name frees all others too, so it has to follow their updates.
         const names = name === undefined ? this.#names : [name]
-        if (isHeld) connection.calls.release(this.scope, { names, owner: this.#owner }, send)
+        if (isHeld)
+          connection.calls.release(this.scope, { names, owner: this.#owner, command: this.#options.command }, send)
         else send()
       })
     } catch (error) {

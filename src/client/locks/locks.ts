@@ -128,9 +128,12 @@ export interface LockManager {
 
 export class RoomLocks implements LockManager {
   readonly #scope: Scope
+  readonly #isDrafted: boolean
 
-  constructor(scope: Scope) {
+  /** `isDrafted`: a draft grants these locks, since they decide nothing. They only give the turns of updates and edits. */
+  constructor(scope: Scope, isDrafted = false) {
     this.#scope = scope
+    this.#isDrafted = isDrafted
   }
 
   /** The same name as that of `navigator.locks`. */
@@ -235,8 +238,9 @@ export class RoomLocks implements LockManager {
   }
 
   #ask(names: readonly string[], options: LockOptions, listener: LocksListener): LockRequest {
-    const { defaults } = this.#scope
+    const { defaults, connection } = this.#scope
     const command = commandOf(names, options, defaults.timing())
+    if (this.#isDrafted) connection.calls.drafted.add(command)
     const { whenNoQuorum = defaults.whenNoQuorum } = options
     return new LockRequest(this.#scope, command, { ...options, whenNoQuorum }, listener)
   }

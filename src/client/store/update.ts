@@ -80,6 +80,17 @@ export function predictionOf(key: string, change: unknown): Prediction {
   return { key, apply: (found) => compute(key, change as (value: unknown) => unknown, found) }
 }
 
+/** Optimistic views show the command, and a draft takes it. A fence other than its key's lock makes it a decision (X10). */
+export function declarePlain(
+  { connection }: Scope,
+  command: { readonly fence: FenceCheck | null },
+  predictions: readonly Prediction[],
+): void {
+  const [[first], { fence }] = [predictions, command]
+  connection.predictions.ofCommand.set(command, predictions)
+  if (first && (!fence || fence.name === first.key)) connection.calls.drafted.add(command)
+}
+
 /** Runs the update after the page's earlier calls on its key. See `Store.update`. */
 export async function runUpdate(scope: Scope, update: Update): Promise<Revised<unknown>> {
   const { prediction, bounds, granted, fence } = update
@@ -187,7 +198,7 @@ class Line {
     const maxHold = turnMs + (writesInTurn + 2) * this.#page.writeMs
     const options = { signal: this.#asking.signal, whenNoQuorum: 'wait', maxHold } as const
     // In a room that has no lock left, the update goes on without a turn.
-    this.#turn = await new RoomLocks(scope).acquire(name, options).catch(() => null)
+    this.#turn = await new RoomLocks(scope, true).acquire(name, options).catch(() => null)
     this.#writesLeft = writesInTurn
     this.#found = (await readCopy())?.value
   }
@@ -249,7 +260,7 @@ class Line {
       ...rule,
     }
     const predictions = results.map(({ call }) => call.prediction)
-    scope.connection.predictions.ofCommand.set(command, predictions)
+    declarePlain(scope, command, predictions)
     const writing = scope.write(command, bounds.whenNoQuorum)
     // Right behind the write, so that the next page gets its turn with the new value.
     if (--this.#writesLeft === 0 || results.length === this.#calls.size) this.#release()

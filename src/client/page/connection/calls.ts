@@ -16,7 +16,7 @@ const lookWithin = 12_000
 
 /** Why a call waits. A call passes those that apply to it in this order. */
 type Reason =
-  /** S16: a write would overtake the begun writes of its keys. All later calls wait behind it. */
+  /** S16: a write would overtake the begun writes of its keys. All later calls wait behind it, except in a draft (X10). */
   | 'order'
   /** S16: a read would miss the begun writes of its keys. It holds up no call. */
   | 'writes'
@@ -33,6 +33,8 @@ type Reason =
 interface Claim {
   readonly names: readonly string[]
   readonly owner?: unknown
+  /** For a release: the command that has asked for the hold. */
+  readonly command?: Command | AboutCommand
 }
 
 /** Calls `go` when the wait is over. Returns a function that withdraws the call. */
@@ -42,12 +44,16 @@ interface WaitingCall {
   readonly run: () => void
   /** The keys or the release that it waits for. */
   readonly awaited: readonly unknown[]
+  /** All keys that it is about, if those are known. It may then pass the calls on other keys in a draft. */
+  readonly keys: readonly string[]
 }
 
 /** X10: keeps decisions out of a draft. A call passes it after all reasons above. `comity/mailbox` has its code. */
 export interface Gate {
   /** True while the page may be cut off, so that nothing that it holds is certain. */
   readonly isClosed: boolean
+  /** True if a call on one of these keys waits for the end of a draft. */
+  keeps(keys: readonly string[]): boolean
   /** Throws `NoQuorumError` if the command would wait. */
   refuse(command: Command | AboutCommand): void
   /** True if the request has to wait. It asks again in `retry`. */
@@ -59,6 +65,8 @@ export interface Gate {
 
 export class WaitingCalls {
   declare gate?: Gate
+  /** X10: the commands that a draft takes, as their calls have declared. Each other command is a decision. */
+  readonly drafted: WeakSet<object> = new WeakSet()
   /** True from the start of a visit until the room is ready. */
   isKeeping = false
   /** When the visit began, or since when signaling answers: ms of monotonic time. The room may reopen soon after. */
@@ -90,8 +98,8 @@ export class WaitingCalls {
   }
 
   /** Calls `run` when the reason has ended. The result withdraws the call, and says whether it was still waiting. */
-  wait(reason: Reason, run: () => void, awaited: readonly unknown[] = []): () => boolean {
-    const call = { run, awaited }
+  wait(reason: Reason, run: () => void, awaited: readonly unknown[] = [], keys: readonly string[] = []): () => boolean {
+    const call = { run, awaited, keys }
     this.#waiting[reason].add(call)
     return () => this.#waiting[reason].delete(call)
   }
@@ -122,7 +130,9 @@ export class WaitingCalls {
     if (!mayWait) return ask<T>(connection, whenNoQuorum, call)
     const { holds } = connection
     const wait: Wait = (go) =>
-      given.type === 'write' ? this.follow(scope, go, given.command) : this.follow(scope, () => this.#read(given, go))
+      given.type === 'write'
+        ? this.follow(scope, go, given.command)
+        : this.follow(scope, () => this.#read(given, go), undefined, given.type === 'view' ? [given.name] : [])
     return this.#bounded({ whenNoQuorum }, wait, () => ask<T>(connection, whenNoQuorum, call, holds))
   }
 
@@ -135,20 +145,22 @@ export class WaitingCalls {
       const end = (): void => {
         writes.delete(written)
         if (writes.size === 0) this.#begun.delete(key)
-        this.#serve()
+        this.serve()
       }
       written.then(end, end)
       return written
     }
-    return this.#bounded(bounds, (go) => this.follow(scope, go), run)
+    return this.#bounded(bounds, (go) => this.follow(scope, go, undefined, [key]), run)
   }
 
   /** Calls `run` after `order`, which may be at once. Returns a function that withdraws the call. */
-  follow(scope: Scope, run: () => void, command?: Command | AboutCommand): (() => void) | undefined {
+  follow(scope: Scope, run: () => void, command?: Command | AboutCommand, keys?: string[]): (() => void) | undefined {
     if (scope.kind === 'steps') return void run()
-    const withdraw = this.wait('order', run, command && keysOf(command))
-    if (this.#waiting.order.size === 1) this.#serve()
-    return () => withdraw() && this.#serve()
+    const awaited = command && keysOf(command)
+    const names = command && 'names' in command && this.drafted.has(command) ? command.names : awaited
+    const withdraw = this.wait('order', run, awaited, keys ?? names)
+    if (this.#waiting.order.size === 1 || this.gate?.isClosed) this.serve()
+    return () => withdraw() && this.serve()
   }
 
   /** Calls `post` after `visit` and `host`, or when the connection has ended. */
@@ -184,10 +196,11 @@ export class WaitingCalls {
       send()
       sent()
     }
-    this.follow(scope, () => {
+    const announce = (): void => {
       sent = this.announce(claim)
       endWait()
-    })
+    }
+    this.follow(scope, announce, claim.command)
     this.#connection.unsaved.after(
       (write) => (isLeft && write.hasSteps && write.scope === scope) || claim.names.includes(write.fence as string),
       () => {
@@ -207,17 +220,25 @@ export class WaitingCalls {
     }
   }
 
+  /** Runs the calls whose wait for `order` is over. A key that waits for the end of a draft holds up no other key. */
+  serve(): void {
+    const skipped = new Set<string>()
+    for (const call of this.#waiting.order) {
+      const { awaited, keys } = call
+      const isBehind = skipped.size > 0 && (keys.length === 0 || keys.some((key) => skipped.has(key)))
+      if (isBehind || awaited.some((key) => this.#begun.has(key as string))) {
+        if (skipped.size === 0 && !this.gate?.keeps(keys)) return
+        for (const key of keys) skipped.add(key)
+      } else {
+        this.#waiting.order.delete(call)
+        call.run()
+      }
+    }
+  }
+
   /** A holder's calls go to the host at once, since they must not outlive what it holds (S2). */
   get #mustKeep(): boolean {
     return this.isKeeping && (this.has('visit') || !this.#connection.isHolding)
-  }
-
-  #serve(): void {
-    for (const call of this.#waiting.order) {
-      if (call.awaited.some((key) => this.#begun.has(key as string))) return
-      this.#waiting.order.delete(call)
-      call.run()
-    }
   }
 
   #read(call: Call, run: () => void): void {

@@ -10,7 +10,7 @@ const sound: WitnessFacts = {
   ...{ hasCompany: true, hasVoters: true, needsOthers: true },
   ...{ knowsKeeper: false, isSilent: false, isUnsure: false, isVisit: false, isAsking: false, isOffline: false },
   ...{ hearsMajority: false, followsUnseenTab: false, followsSoleVoter: false, hasForked: false },
-  ...{ wantsDraft: false, mayFound: false, keepsLease: false },
+  ...{ wantsDraft: false, mayFound: false, keepsLease: false, lacksBox: false, hasWrites: false },
 }
 const alone = { hasCompany: false, hasVoters: false, needsOthers: false }
 const lost = { isReady: false, lostAt: now - 500, hasCompany: false, hasVoters: false }
@@ -58,6 +58,10 @@ const table: [string, Partial<WitnessFacts>, string][] = [
     { ...cutOff, isAsking: true, pingAt: now, changedAt: now - 10_000 },
     'is-cut-off: wait',
   ],
+
+  ['the box fails, and no write waits', { ...alone, isReady: false, isVisit: true, lacksBox: true }, 'at-start: wait'],
+  ['a write waits for that box', { ...alone, isReady: false, lacksBox: true, hasWrites: true }, 'no-box: cut-off'],
+  ['it still fails in the draft', { ...alone, state: 'cut-off', lacksBox: true }, 'is-cut-off: wait'],
 
   ['the group is back first', { ...silent, state: 'cut-off' }, 'group-is-back: be-sure'],
   ['signaling is back', { ...lost, state: 'cut-off' }, 'server-is-back: visit'],

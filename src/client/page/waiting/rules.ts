@@ -74,7 +74,7 @@ const answerWithinIfBehind = 15_000
 /** While signaling answers, a failing box is tried for this long, ms: a deploy, or the restart of a server (X7). */
 export const failingFor = 15_000
 /** The pause between those tries, ms. Each is three requests. */
-const readAgainAfter = 500
+export const readAgainAfter = 500
 
 /** A page with a mailbox, from the start of a visit until its room is ready (X2). */
 export interface VisitFacts {
@@ -184,6 +184,10 @@ export interface WitnessFacts {
   readonly hasRoom: boolean
   /** The page has `create`, and the box is empty or has not answered. */
   readonly mayFound: boolean
+  /** Signaling answers, and the visit's box has failed or given no list for `answerWithin`. It is still tried. */
+  readonly lacksBox: boolean
+  /** The browser has the room, and a plain write waits in memory. */
+  readonly hasWrites: boolean
   /** A merge would end a hold or a decision of this page, whose lease still runs. No write needs the disk at once. */
   readonly keepsLease: boolean
   /** The earliest times of the next fork and the next ping. */
@@ -207,7 +211,8 @@ export const witnessRules: readonly Rule<WitnessFacts, WitnessStep>[] = [
   { name: 'keeper', when: (f) => f.knowsKeeper && f.state !== 'sure', step: 'be-sure' },
   { name: 'keeper', when: (f) => f.knowsKeeper, step: 'wait' },
   { name: 'may-have-slept', when: (f) => f.pausedFor > answerWithin, step: 'ask-host' },
-  { name: 'server-is-back', when: (f) => f.state === 'cut-off' && f.isAnswered, step: 'visit' },
+  { name: 'server-is-back', when: (f) => f.state === 'cut-off' && f.isAnswered && !f.lacksBox, step: 'visit' },
+  { name: 'no-box', when: (f) => f.state !== 'cut-off' && f.lacksBox && f.hasWrites && !f.isReady, step: 'cut-off' },
   { name: 'tab-may-be-cut-off', when: (f) => f.state === 'sure' && f.followsUnseenTab, step: 'visit' },
   {
     name: 'group-is-back',
