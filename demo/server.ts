@@ -15,6 +15,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
+import { readEnvironment } from '../src/command/environment.js'
 import { addressesOf, describeAddresses } from '../src/command/serve/addresses.js'
 import { keptCertificate, keptCertificateFile, ownCertificateNotice } from '../src/command/serve/certificate.js'
 import { createHttps } from '../src/command/serve/https.js'
@@ -188,7 +189,7 @@ async function listenOnFree(http: Server, first: number, host: string | undefine
 }
 
 function readPort(): number {
-  const { PORT: port } = process.env
+  const { PORT: port } = readEnvironment()
   if (!port) return portDefault
   if (!/^\d{1,5}$/.test(port) || Number(port) < 1 || Number(port) > 65_535) {
     throw new RangeError(`PORT: expected 1 to 65535, got ${JSON.stringify(port)}`)
@@ -197,7 +198,7 @@ function readPort(): number {
 }
 
 function readOrigins(): string[] {
-  return (process.env['ORIGINS'] ?? '')
+  return (readEnvironment()['ORIGINS'] ?? '')
     .split(',')
     .map((text) => text.trim())
     .filter((text) => text !== '')
@@ -211,7 +212,7 @@ function readOrigins(): string[] {
 
 async function main(): Promise<void> {
   const { lan } = parseArgs({ options: { lan: { type: 'boolean' } } }).values
-  const host = process.env['HOST'] || (lan ? '0.0.0.0' : undefined)
+  const host = readEnvironment()['HOST'] || (lan ? '0.0.0.0' : undefined)
   const first = readPort()
   const origins = readOrigins()
   const files = await buildDemo()

@@ -13,6 +13,7 @@ const strayParts: readonly (readonly [pattern: RegExp, predicate: string])[] = [
   [/^(\w+\s+)?[A-Za-z_$][\w.:-]*\s*(=\s*[^=]|:\s)/, 'begins like NAME='],
   [/^["'`“”„‘’]|["'`“”‘’][,;]?$/, 'has quotes'],
   [/\s#/, 'has a comment'],
+  [/^\s|\s$/, 'has white space at its start or end, such as the CR of a Windows line end'],
 ]
 
 /**

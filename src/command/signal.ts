@@ -15,6 +15,7 @@ import {
 import type { Site } from '../signaling/server/site.js'
 import { requireToken } from '../signaling/server/token.js'
 import { prepareDefaultState, type ServerCommand } from './default-state.js'
+import { readEnvironment } from './environment.js'
 import { keepFlags, keepHelp, readKeep } from './keep-flags.js'
 import { readKeyFile, readTokenKey } from './key-file.js'
 import { mailboxFlags, mailboxHelp, readMailbox } from './mailbox-flags.js'
@@ -112,7 +113,7 @@ export async function readServerOptions(
 ): Promise<SignalingServerOptions> {
   // The server outlives the reader of its log.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
-  const { stateFile: namedFile, ...options } = readOptions(given, process.env, warn)
+  const { stateFile: namedFile, ...options } = readOptions(given, readEnvironment(), warn)
   const stateFile = options.redis ? '' : (namedFile ?? (await prepareDefaultState(command, options.port, warn)))
   return {
     ...options,
@@ -151,7 +152,7 @@ function readOptions(
   const origins = given.origin ?? (ORIGINS ? [ORIGINS] : [])
   const stun = given.stun ?? (STUN || undefined)
   const secretFile = given['turn-secret-file'] ?? (TURN_SECRET_FILE || undefined)
-  const tokenKey = readTokenKey(given['token-key-file'], environment)
+  const tokenKey = readTokenKey(given['token-key-file'], process.env)
   const redis = readRedis(given, environment, warn)
   return {
     port,

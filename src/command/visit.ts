@@ -1,9 +1,9 @@
 /** A command's short stay in a room: in memory, without a vote, and never as its founder. */
-import process from 'node:process'
 import type { Waiting } from '../client/page/waiting/waiting.js'
 import type { Room } from '../client/room.js'
 import { join, roomAddress } from '../node/index.js'
 import { type Access, type AccessFlags, readAccess, tokenFlags } from './access.js'
+import { readEnvironment } from './environment.js'
 import { readKeyFile } from './key-file.js'
 import { UsageError } from './mistake.js'
 
@@ -85,7 +85,7 @@ async function accessTo(name: string, flags: VisitFlags): Promise<{ secret?: str
 /** An empty secret is an error: a script that has failed to get it must not use the open room of that name (K11). */
 function readSecret(file: string | undefined): string | undefined {
   if (file !== undefined) return readKeyFile('--secret-file', file)
-  const secret = process.env['COMITY_SECRET']
-  if (secret?.trim() !== '') return secret
+  const secret = readEnvironment()['COMITY_SECRET']
+  if (secret !== '') return secret
   throw new UsageError("COMITY_SECRET is empty: set it to the room's secret, or unset it for an open room")
 }

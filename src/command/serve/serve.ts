@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto'
 import { existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import process from 'node:process'
+import { readEnvironment } from '../environment.js'
 import { readArguments, UsageError } from '../mistake.js'
 import { flagsHelp, readServerOptions, runServer, flags as signalFlags, warnAs } from '../signal.js'
 import { addressesOf, describeAddresses, isLoopback } from './addresses.js'
@@ -52,7 +53,7 @@ export async function serve(args: readonly string[]): Promise<void> {
     'the directory of --keep': given.keep,
     'the file of --secrets': given.secrets,
     'the key of tokens': given['token-key-file'],
-    'the TURN secret': given['turn-secret-file'] ?? process.env['TURN_SECRET_FILE'],
+    'the TURN secret': given['turn-secret-file'] ?? readEnvironment()['TURN_SECRET_FILE'],
   })
   const addresses = addressesOf(options.host)
   const leaf = named && new X509Certificate(named.cert)

@@ -21,6 +21,8 @@ test.each([
   ['$HOME/box', 'variable'],
   ['false', 'switch'],
   ['1', 'switch'],
+  ["'box'", 'quotes'],
+  [' box', 'white space'],
   // Windows allows no colon in a name.
   ...(process.platform === 'win32' ? [] : [['s3://ann:sesame@bucket/boxes', 'URL']]),
 ])('[X5] the directory %s gets a warning with the cause and the absolute path', async (path, cause) => {

@@ -26,8 +26,10 @@ function readEnvFile(): NodeJS.Dict<string> {
 }
 
 function readFolder(text: string): string {
-  if (text === text.trim()) return resolve(text)
-  throw new TypeError(`DATA: expected a folder without a space at its start or end, got ${JSON.stringify(text)}`)
+  if (!/^[\s"']|[\s"']$/.test(text)) return resolve(text)
+  throw new TypeError(
+    `DATA: expected a folder without a space or quote at its start or end, got ${JSON.stringify(text)}`,
+  )
 }
 
 function readPort(name: string, text: string): number {
