@@ -49,6 +49,8 @@ it('a lone page shows its last title, says that it loads, and goes on from the s
   await story.pass(3_000)
   expect(shown()).toEqual(['old', 'Loading'])
   const room = await story.end(started)
+  await story.settle(room.ready)
+  await story.pass(500)
   expect(shown()).toEqual(['of a', ''])
   const other = await ready(story, visit(story, guideOptions, a))
   await story.settle(room.leave())
@@ -69,8 +71,17 @@ it('a lone page whose view has failed names the missing peer, and shows the next
   expect(onWaiting.mock.calls).toMatchObject([[{ reason: 'no-quorum', missing: [a.page.peerId] }]])
   visit(story, {}, a)
   await story.end(started)
+  await story.until(() => document.querySelector('h1')?.textContent === 'of a')
   await story.pass(500)
   expect([errors, document.body.textContent]).toEqual([[failure], 'of a'])
+})
+
+it('a room without a title shows the default, and stores none', async () => {
+  const { story, a } = await threeTabs('default')
+  const document = blankPage()
+  await story.run(a, blockOf(manual, 'words[reason]'), { document, join: async () => a.page.room })
+  await story.until(() => document.body.textContent === 'Our notes')
+  expect(await storeOf(story, a)).toEqual({})
 })
 
 it('each conflict is settled once, after a failing question and a reload, and the loop ends at leave()', async () => {

@@ -7,31 +7,28 @@ import { RecipeStory } from './harness.js'
 
 const page = 'docs/guide/choosing.md'
 
-it('each call works or waits without a majority as its row says, and succeeds when the majority is back', async () => {
+it('each call works or waits offline as its row says, and succeeds when the page is back', async () => {
   const story = new RecipeStory('choosing', { registrar: true })
   const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
-  story.watch(b.page.room.barrier('start', { parties: 2, count: 'users' }).wait())
+  story.watch(b.page.room.barrier('start', { parties: 2, count: 'users', timeout: Infinity }).wait())
   await story.settle(b.page.room.ballots.respond('budget', () => ({ vote: 'accept' })))
-  // The others still answer through signaling, so the page neither goes on nor writes a draft.
-  story.cutLinks(a, [b, c])
-  await story.until(() => a.page.room.status === 'no-quorum')
+  story.cutOff(a, [b, c])
+  await story.pass(15_000)
   const doc = new Doc()
   onTestFinished(() => doc.destroy())
-  const rows = [...tableOf(page, 'Choose a call'), ...tableOf(page, 'The other calls')].map(
-    ([, call, withoutMajority]) => {
-      // `lead` has succeeded once it calls `host`.
-      const text = `await new Promise((host, fail) => Promise.resolve(${codeIn(call)[0]}).then(host, fail))`
-      return {
-        text,
-        withoutMajority,
-        started: story.start(a, { at: page, text, extension: 'ts' }, { ComityProvider, doc }),
-      }
-    },
-  )
+  const rows = [...tableOf(page, 'Choose a call'), ...tableOf(page, 'The other calls')].map(([, call, offline]) => {
+    // `lead` has succeeded once it calls `host`.
+    const text = `await new Promise((host, fail) => Promise.resolve(${codeIn(call)[0]}).then(host, fail))`
+    return {
+      text,
+      offline,
+      started: story.start(a, { at: page, text, extension: 'ts' }, { ComityProvider, doc }),
+    }
+  })
   await story.pass(3_000)
-  expect(new Set(rows.map((row) => row.withoutMajority))).toEqual(new Set(['works', 'waits']))
-  for (const { text, withoutMajority, started } of rows)
-    expect([started.error, started.at === null ? 'waits' : 'works'], text).toEqual([undefined, withoutMajority])
+  expect(new Set(rows.map((row) => row.offline))).toEqual(new Set(['works', 'waits']))
+  for (const { text, offline, started } of rows)
+    expect([started.error, started.at === null ? 'waits' : 'works'], text).toEqual([undefined, offline])
   story.heal()
   for (const { started } of rows) await story.end(started)
 })

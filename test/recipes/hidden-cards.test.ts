@@ -5,6 +5,7 @@ import { type GuestGame, type Guests, serveGuests, type Visit } from '../../src/
 import * as limits from '../../src/guests/limits.js'
 import { createParty } from '../../src/guests/test-party.js'
 import { createSecret, type Room } from '../../src/index.js'
+import { mailbox } from '../../src/mailbox/index.js'
 import { useGuestGame } from '../../src/react/index.js'
 import { eventually, render } from '../../src/react/test-render.js'
 import { type Replicated, replicate } from '../../src/reducer/index.js'
@@ -63,6 +64,7 @@ async function openLobby(latency = 10) {
     signaling: 'ws://127.0.0.1/signal',
     serveGuests,
     replicate,
+    mailbox,
   }
 
   async function openTable(browser: string) {

@@ -3,7 +3,7 @@ import { serveGuests } from '../../src/guests/index.js'
 import { createParty } from '../../src/guests/test-party.js'
 import { createSecret, type Room, roomAddress } from '../../src/index.js'
 import { mailbox } from '../../src/mailbox/index.js'
-import { blockOf, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
+import { blockOf, evaluate, guideOptions, itRunsEveryBlock, RecipeStory } from './harness.js'
 
 const manual = ['docs/guide/private-rooms.md', 'docs/reference/private-rooms.md']
 const signaling = 'wss://signal.example.org'
@@ -11,7 +11,7 @@ const signaling = 'wss://signal.example.org'
 const join = (name: string, { secret }: { secret: string }) => roomAddress(name, secret)
 
 async function open(link: string) {
-  const given = { join, signaling, location: new URL(link), showCutLink: () => 'cut', showWaiting() {} }
+  const given = { join, signaling, mailbox, location: new URL(link), showCutLink: () => 'cut', showWaiting() {} }
   return evaluate(blockOf(manual, 'openInvitation'), given, 'await openInvitation()')
 }
 
@@ -34,7 +34,7 @@ it('a link leads to the room of its maker, and each cut of it says so', async ()
 })
 
 it('one link opens a room for each document, the same in each page', async () => {
-  const given = { join, signaling, team: { name: 'team', secret: await createSecret('team') } }
+  const given = { join, options: guideOptions, team: { name: 'team', secret: await createSecret('team') } }
   const inPage = (id: string) => evaluate(blockOf(manual, 'openDocument'), given, `await openDocument(team, '${id}')`)
   expect(await inPage('a')).toBe(await inPage('a'))
   expect(await inPage('a')).not.toBe(await inPage('b'))
@@ -51,7 +51,12 @@ it('[K13] a move takes keys, counters and variables along, and the old room sees
   const joinNext = vi.fn(
     async (name: string, options: { secret: string }) => (await join(name, options)) && moved.page.room,
   )
-  const moving = before.start<Room>(mover, blockOf(manual, 'const next'), { join: joinNext, signaling }, 'next')
+  const moving = before.start<Room>(
+    mover,
+    blockOf(manual, 'const next'),
+    { join: joinNext, options: guideOptions },
+    'next',
+  )
   await vi.waitFor(async () => {
     for (const story of [before, after]) await story.pass(500)
     expect(moving.at).not.toBeNull()

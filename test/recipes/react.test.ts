@@ -54,7 +54,12 @@ function type(input: Element | null, text: string): void {
 
 it('the agenda has one editor at a time, counts each like, and goes on when both are ready', async () => {
   const drawn = vi.fn()
-  await evaluate(blockOf(manual, 'function Agenda('), { ...hooks, React, createRoot: () => ({ render: drawn }) })
+  await evaluate(blockOf(manual, 'function Agenda('), {
+    ...hooks,
+    React,
+    useState: React.useState,
+    createRoot: () => ({ render: drawn }),
+  })
   const mine = render(drawn.mock.lastCall?.[0])
   await mine.until(/Likes: 0/)
   const theirs = renderIn(
@@ -107,11 +112,30 @@ it('the agenda waits for a person who enters after the first click, and counts t
   finishOf(second)?.click()
   await eventually(() => expect(finishOf(second)?.disabled).toBe(true))
   const view = other.barrier('item', { parties: 2 }).observe()
+  const states = () => view.current.parties.map(({ state }) => state).sort()
   await view.loaded
-  expect(view.current.parties.map(({ state }) => state).sort()).toEqual(['arrived', 'arrived', 'due'])
+  await eventually(() => expect(states()).toEqual(['arrived', 'arrived', 'due']))
   finishOf(late)?.click()
   await late.until(/item 2$/)
   expect(view.current.last?.arrived).toContain(own.user)
+})
+
+it('the agenda shows an offline click as pending, and counts it when the page is back', async () => {
+  const agenda = React.createElement(await component('Agenda'))
+  const phone = await network.page('phone').join(starterRoom.name, guideOptions)
+  const [mine, theirs] = [renderIn(phone, agenda), renderIn(other, agenda)]
+  const finishOf = ({ element }: View) => element.querySelectorAll('button')[1]
+  for (const view of [mine, theirs]) await eventually(() => expect(finishOf(view)?.disabled).toBe(false))
+  network.goOffline('phone')
+  await network.advance(4_000)
+  finishOf(mine)?.click()
+  await network.advance(1_000)
+  await mine.until(/item 1Sending…$/)
+  expect(finishOf(mine)?.disabled).toBe(true)
+  network.goOnline('phone')
+  await network.advance(10_000)
+  finishOf(theirs)?.click()
+  for (const { until } of [mine, theirs]) await until(/item 2$/)
 })
 
 it("a guest's board follows the title, and says when it is not live or has ended", async () => {
@@ -215,9 +239,9 @@ it("Svelte's component shares its field in both directions", async () => {
   await eventually(() => expect(target.querySelector('input')?.value).toBe('theirs'))
   type(target.querySelector('input'), 'mine')
   await eventually(() => expect(other.variable('title').current).toBe('mine'))
-  expect(target.textContent).toContain('Shared')
+  expect(target.textContent).toContain('Ready')
   await own.leave()
-  await eventually(() => expect(target.textContent).toContain('Saved on this device'))
+  await eventually(() => expect(target.textContent).toContain('Not ready'))
   await module.exports.unmount(mounted)
 })
 

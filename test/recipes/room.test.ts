@@ -120,7 +120,7 @@ it('says "Saved" only once the mailbox has a write', async () => {
   for (const text of ['Saving…', 'Saved']) await shows(text)
   network.cutMailbox()
   await set('k', 2)
-  await shows('Saved on this device')
+  await shows('Only on this device')
 })
 
 itRunsEveryBlock(manual)

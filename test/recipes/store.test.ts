@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { editKey, type WatchPosition } from '../../src/index.js'
+import { planTrip } from '../../src/mailbox/test-trip.js'
 import { createNetwork } from '../../src/testing/index.js'
 import {
   blockOf,
@@ -68,15 +69,19 @@ it('one of two pages edits the title, and the other keeps its draft and can type
   expect([ann.input.value, ben.input.readOnly]).toEqual(['of both', false])
 })
 
-it('withdraws while the balance is enough, and rejects after leave()', async () => {
-  const { story, a, b } = await threeTabs('balance')
-  const withdraw = () => story.run(a, block('not enough money'), {}, 'value')
-  await story.settle(b.page.room.store.set('balance', 7))
-  expect(await withdraw()).toBe(2)
-  await expect(withdraw()).rejects.toMatchObject({ code: 'update-refused', cause: { message: 'not enough money' } })
-  expect(await story.settle(b.page.room.store.get('balance'))).toMatchObject({ value: 2 })
-  await story.leave(a)
-  await expect(withdraw()).rejects.toMatchObject({ code: 'room-left' })
+it('of an offline and an online person, only one buys the last item', async () => {
+  const { network, enter, done } = await planTrip()
+  const [ann, ben] = [await enter('ann'), await enter('ben')]
+  const buy = ({ room }: typeof ann) => evaluate(block('function buy'), { room }, 'await buy()')
+  await ann.set('stock', 1)
+  await ann.saved()
+  network.goOffline('ann')
+  await network.advance(5_000)
+  const offline = buy(ann)
+  expect(await done(buy(ben))).toBe(true)
+  await ben.saved()
+  network.goOnline('ann')
+  expect([await done(offline), await ann.store(), ann.room.unmerged.current]).toEqual([false, { stock: 0 }, []])
 })
 
 it('each write takes effect, and the seat is taken once', async () => {
@@ -91,8 +96,8 @@ it('each write takes effect, and the seat is taken once', async () => {
   await story.reload(a)
   await story.run(a, block('seat/1'), { next: 'second' })
   await story.pass(500)
-  const draft = { title: 'Draft', tags: new Set(['new']) }
-  expect(values).toEqual([draft, 'first', 'Ann', undefined, draft, 'second', undefined])
+  const plans = { title: 'Plans', tags: new Set(['new']) }
+  expect(values).toEqual([plans, 'first', 'Ann', undefined, plans, 'second', undefined])
 })
 
 it('the fenced write is stored, but not after the lock was stolen', async () => {

@@ -61,8 +61,11 @@ it('a page without a majority has its saved title after a reload', async () => {
   const story = new RecipeStory('offline', { registrar: true })
   story.joinOptions = { until: 'local' }
   const [a, ...others] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
-  const run = () =>
-    story.run<Variable<string>>(a, blockOf('docs/reference/variables.md', "until: 'local'"), {}, 'title')
+  const run = async () => {
+    const title = a.page.room.variable('title', { initial: '' })
+    await story.settle(title.loaded)
+    return title
+  }
   story.cutOff(a, others)
   await story.settle((await run()).set('offline'))
   a.reload()
