@@ -1,12 +1,14 @@
 /** A guest's actions, with a fault at each instant of their way. */
 import { expect, it } from 'vitest'
-import { isThorough } from '../../test/thorough.js'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import type { ReplicateOptions } from '../reducer/index.js'
 import { createTable, log } from './test-table.js'
 
 /** Three actions take about 200 ms at a latency of 10 ms. */
 const step = isThorough ? 3 : 19
 const instants = Array.from({ length: Math.ceil(200 / step) }, (_, i) => i * step)
+/** In CI each story takes every third instant, and the next story takes others. */
+const instantsOf = (turn: number) => everyNth(instants, 3, turn)
 /** Two members give one action different times, and only one of those may ever show. */
 const timed: ReplicateOptions<string[], string> = {
   ...log,
@@ -28,12 +30,12 @@ async function seat(at: number, leads: boolean) {
   return { ...table, laptop, tablet, ann, ben, third: first ? 'first' : 'third' }
 }
 
-for (const fault of ['closes', 'crashes', 'freezes', 'is cut off'])
+for (const [turn, fault] of ['closes', 'crashes', 'freezes', 'is cut off'].entries())
   it.each([true, false])(
     `[U10] each action counts once if its member ${fault} (as leader: %s)`,
     { timeout: 600_000 },
     async (leads) => {
-      for (const at of instants) {
+      for (const at of instantsOf(turn + Number(leads))) {
         const { network, soon, laptop, tablet, ann, ben, third } = await seat(at, leads)
         const results = Promise.allSettled([...['a', 'no', 'b'].map(ann.game.dispatch), ben.game.dispatch('x')])
         await network.advance(at)
@@ -60,31 +62,29 @@ for (const fault of ['closes', 'crashes', 'freezes', 'is cut off'])
     },
   )
 
-it.each(['reloads', 'crashes', 'opens a second tab', 'reloads with its member'])(
-  '[U10] each action counts once if its guest %s',
-  { timeout: 600_000 },
-  async (fault) => {
-    for (const at of instants) {
-      const { network, player, laptop, tablet, ann } = await seat(at, at % 2 === 0)
-      let wasTold = false
-      for (const word of ['a', 'no', 'b']) ann.game.dispatch(word).catch(() => (wasTold = true))
-      await network.advance(at)
-      if (fault === 'crashes') ann.page.crash()
-      else if (fault !== 'opens a second tab') ann.page.close()
-      if (fault === 'reloads with its member') laptop.page.close()
-      const { game, act } = await player(ann.ticket, 'ann')
-      await act('c')
-      await network.advance(2_000)
-      expect(wordsOf(tablet.game.confirmed), `at ${at}`).toEqual(['a', 'b', 'c'])
-      expect([game.current, game.pending]).toEqual([tablet.game.confirmed, 0])
-      if (fault !== 'opens a second tab')
-        expect(game.dropped).toMatchObject(wasTold ? [] : [{ action: 'no', reason: 'refused' }])
-      await game.dismiss(game.dropped.map(({ id }) => id))
-      expect((await player(ann.ticket, 'ann')).game.dropped).toEqual([])
-      await network.close()
-    }
-  },
-)
+const guestFaults = ['reloads', 'crashes', 'opens a second tab', 'reloads with its member']
+
+it.each(guestFaults)('[U10] each action counts once if its guest %s', { timeout: 600_000 }, async (fault) => {
+  for (const at of instantsOf(guestFaults.indexOf(fault))) {
+    const { network, player, laptop, tablet, ann } = await seat(at, at % 2 === 0)
+    let wasTold = false
+    for (const word of ['a', 'no', 'b']) ann.game.dispatch(word).catch(() => (wasTold = true))
+    await network.advance(at)
+    if (fault === 'crashes') ann.page.crash()
+    else if (fault !== 'opens a second tab') ann.page.close()
+    if (fault === 'reloads with its member') laptop.page.close()
+    const { game, act } = await player(ann.ticket, 'ann')
+    await act('c')
+    await network.advance(2_000)
+    expect(wordsOf(tablet.game.confirmed), `at ${at}`).toEqual(['a', 'b', 'c'])
+    expect([game.current, game.pending]).toEqual([tablet.game.confirmed, 0])
+    if (fault !== 'opens a second tab')
+      expect(game.dropped).toMatchObject(wasTold ? [] : [{ action: 'no', reason: 'refused' }])
+    await game.dismiss(game.dropped.map(({ id }) => id))
+    expect((await player(ann.ticket, 'ann')).game.dropped).toEqual([])
+    await network.close()
+  }
+})
 
 it('[U11] a member that is behind shows a guest nothing until it has caught up', async () => {
   const { network, until, ann, third } = await seat(0, true)

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import type { Command, SessionId } from './command.js'
 import { heldBy, waitingOf } from './lock/bookkeeping.js'
 import { applyEntry, createMachine, decodeMachine, encodeMachine } from './machine.js'
@@ -305,7 +306,7 @@ describe('snapshots', () => {
         for (const entry of after) expect(applyEntry(follower, entry)).toEqual(applyEntry(leader, entry))
         expect(encodeMachine(follower)).toEqual(encodeMachine(state))
       }),
-      { numRuns: 150 },
+      { numRuns: isThorough ? 150 : 50 },
     )
   })
 
@@ -323,7 +324,7 @@ describe('snapshots', () => {
         }
         expect(encodeMachine(other)).toEqual(encodeMachine(state))
       }),
-      { numRuns: 300 },
+      { numRuns: isThorough ? 300 : 100 },
     )
     // The random logs contain every kind of event and answer, and several times.
     for (const type of everyWord) expect([type, told.get(type) ?? 0]).toEqual([type, expect.toSatisfy((n) => n > 10)])
@@ -363,7 +364,7 @@ describe('snapshots', () => {
         const back = canonical(damaged)
         expect(back === null || isSame(back, damaged)).toBe(true)
       }),
-      { numRuns: 3_000 },
+      { numRuns: isThorough ? 3_000 : 1_000 },
     )
     expect(canonical(good.subarray(0, good.length - 1))).toBeNull()
     expect(canonical(new Uint8Array())).toBeNull()

@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
+import { everyNth } from '../../test/thorough.js'
 import { type ReplicateOptions, replicate } from './index.js'
 import { list, Table, words } from './test-pages.js'
 
@@ -71,7 +72,7 @@ describe('with a version', () => {
     expect([rolledBack.game.current, ben.game.outdated]).toEqual([{ score: 2 }, true])
   })
 
-  it.each([0, 20, 40, 60, 80, 100, 120, 160])(
+  it.each(everyNth([0, 20, 40, 60, 80, 100, 120, 160], 2))(
     'each old action counts or is rejected, %i ms into a migration',
     async (ms) => {
       const table = new Table()

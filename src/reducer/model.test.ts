@@ -1,6 +1,7 @@
 /** Five pages dispatch at random through reloads, crashes, partitions and merges. A model judges the end. */
 import process from 'node:process'
 import { expect, it } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import type { Room } from '../index.js'
 import { createNetwork, type TestPage } from '../testing/index.js'
 import { randomOf } from './game/hash.js'
@@ -27,7 +28,8 @@ interface Seat {
 }
 
 const users = ['a', 'b', 'c', 'd', 'e']
-const seeds = Number(process.env['COMITY_SEEDS'] ?? (process.env['COMITY_TEST'] === 'all' ? 3 : 1))
+const seeds = Number(process.env['COMITY_SEEDS'] ?? (isThorough ? 3 : 1))
+const rounds = isThorough ? 500 : 200
 const cases = Array.from({ length: seeds }, (_, i) => [[i, 'pause'] as const, [i, 'continue'] as const]).flat()
 
 it.each(cases)('seed %i, with partition: %s', { timeout: 300_000 }, async (seed, partition) => {
@@ -79,7 +81,7 @@ it.each(cases)('seed %i, with partition: %s', { timeout: 300_000 }, async (seed,
     open(user)
     await network.settle()
   }
-  for (let round = 0; round < 500; round++) {
+  for (let round = 0; round < rounds; round++) {
     for (let i = pick([0, 1, 1, 2, 4]); i > 0; i--) dispatch(pick([...seats.values()]))
     const [fault, user] = [random(), pick(users)]
     if (fault < 0.03) {

@@ -1,5 +1,6 @@
 import { enableMapSet, produce } from 'immer'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { asStore, type JoinOptions, type Room } from '../index.js'
 import { createNetwork, type TestNetwork } from '../testing/index.js'
 import { ActionRefusedError, type Replicated, type ReplicateOptions, replicate } from './index.js'
@@ -121,7 +122,7 @@ describe('dispatch', () => {
     expect(counts.at(-1)).toBe(0)
   })
 
-  it.each([0, 15, 25, 35, 45])(
+  it.each(everyNth([0, 15, 25, 35, 45], 2, 1))(
     '[G1] applies an action once if its page is cut off after %i ms for long',
     async (ms) => {
       const [ada, ben, cy] = await three(sum)
@@ -184,7 +185,8 @@ describe('the context', () => {
 
   it('has the same numbers in the prediction and on every page, spread evenly', async () => {
     const [ada, ben] = await three(dice)
-    const calls = Array.from({ length: 3_000 }, () => ben.game.dispatch(null))
+    const draws = isThorough ? 3_000 : 1_100
+    const calls = Array.from({ length: draws }, () => ben.game.dispatch(null))
     const predicted = ben.game.current
     await run(Promise.all(calls))
     await network.settle()
@@ -192,7 +194,7 @@ describe('the context', () => {
     const faces = Array(36).fill(0)
     for (const [, a = 0, b = 0] of predicted) faces[Math.floor(a * 6) * 6 + Math.floor(b * 6)] += 1
     // Chi-squared with 35 degrees of freedom exceeds 100 less than once in ten million runs.
-    expect(faces.reduce((all, count) => all + (count - 3_000 / 36) ** 2 / (3_000 / 36), 0)).toBeLessThan(100)
+    expect(faces.reduce((all, count) => all + (count - draws / 36) ** 2 / (draws / 36), 0)).toBeLessThan(100)
   })
 
   it('has a time that a reload of the only page sets back by three seconds at most', async () => {
@@ -233,12 +235,13 @@ describe('checkpoints', () => {
     const [ada, ben] = await three(rules)
     const heard: string[] = []
     ben.game.onAction(({ action }) => heard.push(action))
-    await oneByOne(ada.game, words(300))
+    const keys = words(isThorough ? 300 : 150)
+    await oneByOne(ada.game, keys)
     const late = await open('dee', rules)
     expect(late.game.current).toEqual(ada.game.current)
-    expect(Object.keys(late.game.current.a)).toEqual(words(300).reverse())
+    expect(Object.keys(late.game.current.a)).toEqual([...keys].reverse())
     expect((await run(ada.room.store.entries())).length).toBeLessThan(70)
-    expect(heard).toEqual(words(300))
+    expect(heard).toEqual(keys)
     expect([ada, ben, late].flatMap(({ errors }) => errors)).toEqual([])
   })
 
@@ -263,13 +266,14 @@ describe('checkpoints', () => {
     pages[0]?.room.store.observeAll('').subscribe(({ size }) => {
       most = Math.max(most, size)
     })
-    for (let frame = 0; frame < 200; frame++) {
+    const frames = isThorough ? 200 : 130
+    for (let frame = 0; frame < frames; frame++) {
       for (const { game } of pages) calls.push(game.dispatch(1))
       await network.advance(16)
     }
     await run(Promise.all(calls))
     await network.settle()
-    expect(pages.map(({ game }) => game.current)).toEqual(Array(10).fill(2_000))
+    expect(pages.map(({ game }) => game.current)).toEqual(Array(10).fill(10 * frames))
     expect(most).toBeLessThan(1_000)
   }, 120_000)
 

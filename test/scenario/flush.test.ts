@@ -338,7 +338,7 @@ describe('a keeper', () => {
     expect(await story.settle(stored)).toBe('last')
   })
 
-  it.each(Array.from({ length: isThorough ? 60 : 2 }, (_, i) => i))(
+  it.each(Array.from({ length: isThorough ? 60 : 1 }, (_, i) => i))(
     'has each edit that a flush has confirmed, through broken links, crashes and new providers, seed %i',
     async (seed) => {
       const { story, keeper, tabs } = await keptRoom(`storm ${seed}`, 1 + (seed % 3))

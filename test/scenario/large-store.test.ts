@@ -6,6 +6,7 @@ import { storeKeysMax } from '../../src/machine/store/limits.js'
 import { baseVersion } from '../../src/machine/version.js'
 import { encodeValue } from '../../src/shared/value.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth } from '../thorough.js'
 import { abroad } from './apart.js'
 import { metricsOf, Story } from './story.js'
 
@@ -60,7 +61,7 @@ describe('[F5] the limit of keys', () => {
     expect([(await story.settle(room.store.entries())).length, version()]).toEqual([storeKeysMax + 1, 7])
   })
 
-  it.each([0, 40, 80])('rises if the leader is cut off %i ms after the first write', async (ms) => {
+  it.each(everyNth([0, 40, 80], 3, 1))('rises if the leader is cut off %i ms after the first write', async (ms) => {
     const { story, tabs } = await nearlyFull(0, { browsers: [1, 1, 1] })
     const leader = story.leaderOf(tabs)
     const others = tabs.filter((tab) => tab !== leader)

@@ -4,12 +4,13 @@ import { describe, expect, it } from 'vitest'
 import { type Edit, editKey, type Room } from '../../src/index.js'
 import { Prng } from '../../src/simulation/doubles/prng.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { accepted, allInOne } from './apart.js'
 import { distantRoom } from './distant-room.js'
 import { withLease } from './story.js'
 
 const lease = 1_500
-const seeds = Array.from({ length: Number(process.env['COMITY_SEEDS'] ?? 3) }, (_, i) => i)
+const seeds = Array.from({ length: Number(process.env['COMITY_SEEDS'] ?? (isThorough ? 3 : 1)) }, (_, i) => i)
 /** Marks are only added to `list` and `edited`. `mixed` and `twin` are also set and deleted. */
 const keys = ['list', 'edited', 'mixed', 'twin']
 

@@ -178,7 +178,7 @@ describe('[N4] a carry of 1 MB', () => {
   }
 
   const carried = JSON.stringify([undefined, 'edited', []])
-  const instants = Array.from({ length: 15 }, (_, i) => 2 * i)
+  const instants = isThorough ? Array.from({ length: 15 }, (_, i) => 2 * i) : [0, 2, 8, 16, 28]
 
   it.each([
     ['title', [carried, JSON.stringify(['old', undefined, ['deletion draft conditional', 'key final conditional']])]],
@@ -212,7 +212,7 @@ describe('[N4] a carry of 1 MB', () => {
 
 describe('[N4] carried writes', () => {
   it.each([
-    ['set', 2_000, 2_000],
+    ['set', isThorough ? 2_000 : 1_100, 2_000],
     ['compareAndSet', 200, 10_000],
   ] as const)('of `%s` keep their order', { timeout: 120_000 }, async (call, count, within) => {
     const { story, office, ann, connect } = await apart(`order of ${call}`)

@@ -5,6 +5,7 @@ import { protocol } from '../../src/host/wire/versions.js'
 import { LimitExceededError, OutcomeUnknownError, type Store, UpdateRefusedError } from '../../src/index.js'
 import { defaultSettings } from '../../src/machine/settings.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth } from '../thorough.js'
 import { distantRoom } from './distant-room.js'
 import type { Story } from './story.js'
 
@@ -158,15 +159,18 @@ describe('with contention', () => {
   })
 })
 
-it.each([0, 20, 45, 55, 80])('is applied once if the leader crashes %i ms after the call', async (delay) => {
-  const { story, leader, followers } = await distantRoom('crash', [roundTrip, roundTrip])
-  const updates = followers.map((tab, i) => storeOf(tab).update<number[]>('k', (list = []) => [...list, i]))
-  await story.pass(delay)
-  leader.crash()
-  await story.settle(Promise.all(updates), 20_000)
-  const found = await story.settle(storeOf(followers[0] as SimTab).get<number[]>('k'))
-  expect(found?.value.sort()).toEqual([0, 1])
-})
+it.each(everyNth([0, 20, 45, 55, 80], 2))(
+  'is applied once if the leader crashes %i ms after the call',
+  async (delay) => {
+    const { story, leader, followers } = await distantRoom('crash', [roundTrip, roundTrip])
+    const updates = followers.map((tab, i) => storeOf(tab).update<number[]>('k', (list = []) => [...list, i]))
+    await story.pass(delay)
+    leader.crash()
+    await story.settle(Promise.all(updates), 20_000)
+    const found = await story.settle(storeOf(followers[0] as SimTab).get<number[]>('k'))
+    expect(found?.value.sort()).toEqual([0, 1])
+  },
+)
 
 it('resolves if the session ends before the answer, and does not write again', async () => {
   const { story, far, stored } = await nearAndFar('unknown')

@@ -2,8 +2,8 @@ import { expect, it } from 'vitest'
 import { runNights } from '../../src/simulation/nights/nights.js'
 import { isThorough } from '../thorough.js'
 
-/** A seed takes one to three seconds of one core, and up to ten with guests. */
-const seeds = Array.from({ length: isThorough ? 200 : 10 }, (_, i) => i + 1)
+/** A seed takes one to three seconds of one core, and up to ten with guests. Planted bugs need week 7. */
+const seeds = isThorough ? Array.from({ length: 200 }, (_, i) => i + 1) : [1, 3, 6, 7, 8]
 let merged = 0
 
 it.each(seeds)('[N4][N5] no acknowledged write, deletion or action disappears in week %i', async (seed) => {

@@ -9,7 +9,7 @@ import { isThorough } from '../thorough.js'
 import { branches, faults } from './coverage.js'
 
 /** A seed takes about two seconds of one core. 300 are enough to meet every fault and branch. */
-const seeds = Array.from({ length: isThorough ? 300 : 6 }, (_, i) => i + 1)
+const seeds = Array.from({ length: isThorough ? 300 : 3 }, (_, i) => i + 1)
 
 async function passes(seed: number): Promise<ReadonlyMap<string, number>> {
   const { violation, tail, coverage } = await runSeed(seed)

@@ -14,6 +14,7 @@ import { runVariables } from '../variables/run.js'
 import type { DayOptions } from './days/day.js'
 import { soakDays, soakOneDay } from './days/soak.js'
 import { type Lines, listUnexecuted, mergeLines, watchExecution } from './executed.js'
+import { runFullSweeps } from './full-sweeps.js'
 
 interface Verdict {
   readonly seed: number
@@ -55,6 +56,8 @@ npm run soak -- --days --defaults DATE --box NAME,NAME   with that date, and the
 npm run soak -- --days --drafts      a write that is lost after 'local' fails too, and so does a listed own key
 npm run soak -- --days --no-gaps     without short gaps, blocked pages and slow uploads
 npm run soak -- --days --stories 50  tells so many stories for each broken rule. Default: 1
+npm run soak -- --sweeps             the unit tests that CI runs in part, with all their seeds, instants and sizes
+npm run soak -- --sweeps --only reducer   those whose path contains this text
 npm run soak -- --cores 1`
 
 const { values } = readOptions({
@@ -71,6 +74,8 @@ const { values } = readOptions({
     variables: { type: 'boolean', default: false },
     nights: { type: 'boolean', default: false },
     days: { type: 'boolean', default: false },
+    sweeps: { type: 'boolean', default: false },
+    only: { type: 'string', default: '' },
     party: { type: 'string' },
     defaults: { type: 'string' },
     box: { type: 'string' },
@@ -135,6 +140,7 @@ const historyFile = values.history
 const deadline = performance.now() + Math.min(minutes, minutesMax) * 60_000
 
 if (values.days) process.exitCode = (await days()) ? 0 : 1
+else if (values.sweeps) process.exitCode = runFullSweeps(values.only) ? 0 : 1
 else if (values.seed !== undefined) await one(values.seed, values.trace)
 else if (values.shard !== undefined) await shard(values.shard)
 else await soak()

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { isThorough } from '../../../test/thorough.js'
 import { decodeMachine, encodeMachine } from '../machine.js'
 import type { LockEvent } from '../outcome.js'
 import { acquire, release, Script, testTokenBase } from '../test-script.js'
@@ -454,7 +455,7 @@ it('[C1][S7][S10][T1] trees, owners, priorities, several names, upgrades, revoke
         expect(decodeMachine(encodeMachine(play.script.state))).toEqual(play.script.state)
       }
     }),
-    { numRuns: 300 },
+    { numRuns: isThorough ? 300 : 100 },
   )
 })
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { everyNth } from '../../../test/thorough.js'
 import type { Room } from '../../index.js'
 import { encodeContent } from '../game/action.js'
 import { Game } from '../game/game.js'
@@ -22,7 +23,7 @@ async function split<S, A>(rules: Parameters<typeof replicate<S, A>>[2], first: 
 }
 
 describe('if one group has acted', () => {
-  it.each([0, 150, 300, 450, 600])(
+  it.each(everyNth([0, 150, 300, 450, 600], 2, 1))(
     'its state is the result, also if the room writes and the page crashes %i ms into the merge',
     async (ms) => {
       const { table, players } = await split(list, words(20))
