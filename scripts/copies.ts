@@ -14,7 +14,8 @@ export function writeCopies(dist: string): void {
   // The page's entry has these too.
   const network = ['network', 'early-network', 'topology'].map((name) => `client/page/network/${name}.js`)
   copy(dist, network, ['client/page/waiting/unkept.js', 'shared/keeper.js', 'shared/registry-name.js'])
-  copy(dist, ['client/page/unsent-work.js'], ['shared/life.js', 'shared/read-unsent.js', 'shared/unsent-marks.js'])
+  const unsent = ['life', 'places', 'read-unsent', 'reducer-copy', 'unsent-marks'].map((name) => `shared/${name}.js`)
+  copy(dist, ['client/page/unsent-work.js'], unsent)
   // The network chunk has these too.
   copy(dist, ['network/signal-seal.js'], ['network/limits.js'])
   copy(dist, transport, [

@@ -4,10 +4,11 @@ import { ComityError } from './comity-error.js'
 export class UnsentWorkError extends ComityError {
   override readonly name = 'UnsentWorkError'
 
-  constructor() {
+  /** `why` names the remedy. */
+  constructor(why = "join the room and wait for 'saved'") {
     super(
       'conflict',
-      "this browser has work that no server has confirmed: join the room and wait for 'saved', or pass acceptDataLoss. Nothing was deleted",
+      `this browser has work that no server has confirmed: ${why}, or pass acceptDataLoss. Nothing was deleted`,
       { retryable: true },
     )
   }

@@ -11,6 +11,7 @@ import type { Room } from '../client/room.js'
 import { keysOf } from '../client/secret.js'
 import type { MailboxStorage } from '../shared/mailbox.js'
 import { readUnsent } from '../shared/read-unsent.js'
+import { registryName } from '../shared/registry-name.js'
 import { installed, type UnsentWorkOptions } from '../shared/unsent-marks.js'
 import { isAddress, quoteAddress } from './address.js'
 import { checkOptions, type MailboxOptions, type MayBeIndex } from './options.js'
@@ -63,6 +64,7 @@ export function observeSaving(room: Pick<Room, 'status'>): Observable<SavingStat
 
 /**
  * Resolves with true if this browser may have work in the room that no server has confirmed. It does not join the room.
+ * An entry of `room.unmerged` counts until it is carried or dismissed, and a game's stored action until it is sent.
  * A room that was stored without a mailbox, or by release 0.11.0, counts as unsent until a visit has reached `saved`.
  * Rejects with `TypeError` or `RangeError` for wrong arguments, `RoomAuthError`, `UnsupportedError` and `StorageError`.
  */
@@ -76,7 +78,7 @@ export async function hasUnsentWork(name: string, options?: UnsentWorkOptions): 
       "hasUnsentWork() needs IndexedDB. In a test, install a page of 'comity/testing'",
     )
   requireDatabaseList('hasUnsentWork()')
-  return readUnsent(room, StorageError)
+  return (await readUnsent(room, registryName, StorageError)) !== null
 }
 
 function isStorage(given: unknown): boolean {

@@ -1,9 +1,13 @@
-/** Tells a person where her work is, and keeps its stored mark (X8). A keeper confirms the work if there is one, and else the box. */
+/**
+ * Tells a person where her work is, and keeps its stored mark (X8). `shared/places.ts` lists where it can wait.
+ * A keeper confirms the work if there is one, and else the box.
+ */
 import type { OpenDocument, Updates } from '../client/documents/documents.js'
 import type { EntryPeer } from '../client/entry-peer.js'
 import { ComityError } from '../client/errors.js'
 import { ObservableValue } from '../client/observable.js'
 import type { Timer } from '../shared/instant.js'
+import { type Entry, isOutsideBox, isPending, whyWaiting } from '../shared/places.js'
 import type { MarkStore } from '../shared/unsent-marks.js'
 import { EarlierWork } from './earlier-work.js'
 import { KeeperReceipts } from './keeper-receipts.js'
@@ -51,6 +55,10 @@ export class Saving {
   readonly #documents = new Map<string, boolean>()
   /** The documents that were edited while their providers were not connected. */
   readonly #withheld = new Set<OpenDocument>()
+  /** All entries of `room.unmerged`, also those that the app's list hides. */
+  #listed: readonly Entry[] = []
+  /** Those of them that no server has. */
+  #unmerged: readonly Entry[] = []
   /** An unconfirmed edit is on no disk. */
   #hasVolatile = false
   /** The page has worked since its mark was last removed. */
@@ -81,6 +89,12 @@ export class Saving {
     connection.unsaved.count.onChange(this.look)
     connection.listen({ status: this.look, members: this.look, ended: this.look })
     documents.onedit = (document) => this.#edited(document)
+    peer.unmerged.follow((list) => {
+      this.#listed = list
+      // The worker may have carried a pending write into the log, and the server lacks that yet.
+      if (this.#unmerged.some(isPending)) this.worked()
+      else this.look()
+    })
     if (box) return
     connection.unsaved.onsettle = () => this.worked()
     for (const document of documents.open) this.#edited(document)
@@ -104,13 +118,16 @@ export class Saving {
   readonly look = (): void => {
     const { connection } = this.#peer
     this.#releaseWithheld()
-    const server = this.#box?.confirmation() ?? this.#keeper.confirmation()
+    const ofBox = this.#box?.confirmation()
+    const server = ofBox ?? this.#keeper.confirmation()
+    this.#unmerged = ofBox ? this.#listed.filter(isOutsideBox) : this.#listed
     const isWriting = connection.unsaved.count.current > (this.#box?.counted() ?? 0)
-    const isHolding = isWriting || this.#withheld.size > 0 || this.#earlier.hasLeft
+    const isWithholding = this.#withheld.size > 0 || this.#unmerged.some(isPending)
+    const isHolding = isWriting || isWithholding || this.#earlier.hasLeft
     const hasWork = isHolding || (server?.hasWork ?? true)
     this.#hasWorked ||= isHolding
     this.#keepMark(connection.ended ? null : server, hasWork)
-    const [{ current }, next] = [this.status, this.#describe(server, isWriting, hasWork)]
+    const [{ current }, next] = [this.status, this.#describe(server, isWriting, isWithholding, hasWork)]
     if (connection.ended) {
       this.#timer?.cancel()
       // The providers of a room that has failed still store their edits.
@@ -159,25 +176,32 @@ export class Saving {
     } else if (this.#hasWorked) this.marks.set({ documents: [...this.#documents], peerId, history: this.#history })
   }
 
-  #describe(server: Confirmation | null, isWriting: boolean, hasWork: boolean): SavingStatus {
+  #describe(server: Confirmation | null, isWriting: boolean, isWithholding: boolean, hasWork: boolean): SavingStatus {
     const { connection, storage } = this.#peer
     const marks = this.marks
-    const isInMemory = isWriting || (hasWork && (this.#hasVolatile || storage === 'memory' || !marks.isStored))
+    const hasNoDisk = storage === 'memory' && (hasWork || this.#unmerged.length > 0)
+    const isInMemory = isWriting || hasNoDisk || (hasWork && (this.#hasVolatile || !marks.isStored))
     if (!server) return { state: isInMemory ? 'saving' : 'local' }
     const { stage, loss } = server
-    const hasOthers = this.#earlier.isDue || marks.others.length > 0
-    if (stage === 'confirmed' && !hasWork && !hasOthers) return { state: 'saved', ...(loss && { error: loss }) }
-    const obstacle = server.obstacle ?? connection.ended ?? this.#earlier.error
-    const error = obstacle ?? (stage === 'confirmed' ? this.#whyWithheld() : undefined)
+    const isSent = !hasWork && !this.#earlier.isDue && marks.others.length === 0
+    // An action of an open game is stored too while it is on its way, so this looks only after all else has gone out.
+    const waiting = stage === 'confirmed' && (isSent || isWithholding) ? this.#whyWaiting() : undefined
+    if (stage === 'confirmed' && isSent && !waiting) return { state: 'saved', ...(loss && { error: loss }) }
+    const error = server.obstacle ?? connection.ended ?? this.#earlier.error ?? waiting
     if (error) return { state: isInMemory ? 'saving' : 'local', error: marks.error ?? error }
     const isLoading = !hasWork && (stage === 'loading' || !marks.isRead)
     return { state: isLoading ? 'loading' : 'saving', ...(loss && { error: loss }) }
   }
 
-  #whyWithheld(): ComityError | undefined {
+  #whyWaiting(): ComityError | undefined {
+    const { localName, platform, hasDatabases } = this.#peer
     const [document] = this.#withheld
-    const name = document && JSON.stringify(document.name)
-    return name ? new ComityError('conflict', `the provider of the Yjs document ${name} is disconnected`) : undefined
+    const why = whyWaiting(localName, {
+      withheld: document?.name,
+      unmerged: this.#unmerged,
+      storage: () => platform.textStorage?.() ?? (hasDatabases ? localStorage : undefined),
+    })
+    return why ? new ComityError('conflict', why) : undefined
   }
 
   #lookLater(): void {

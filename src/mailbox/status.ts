@@ -23,13 +23,15 @@ export interface SavingStatus {
   /**
    * - `loading`: the page has not read the box yet.
    * - `saving`: a change is only in memory, or on its way to the box or to a keeper.
-   * - `local`: all is on this browser's disk, and no server confirms it.
+   * - `local`: all is on this browser's disk, and no server confirms it. That includes an entry of `room.unmerged`.
    * - `saved`: the box leads with all of it, or a keeper has acknowledged it.
    */
   readonly state: 'loading' | 'saving' | 'local' | 'saved'
   /**
    * Why no server confirms the work. It is absent in a room with neither a mailbox nor a keeper. With `loading` and
    * `saved`: the box had a `damaged` or `lost` copy, so the room may lack the work of an absent person.
+   * The code `conflict` means that the server has all else. The rest is an entry of `room.unmerged`, a stored action of
+   * a game that is not open, or an edit of a disconnected Yjs provider, and `message` says which.
    */
   readonly error?: ComityError
 }

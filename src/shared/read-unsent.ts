@@ -1,14 +1,43 @@
-/** Reads a browser's marks of unsent work without joining (X8). */
+/** Reads the places of a browser's unsent work without joining (X8). `places.ts` lists them. */
 import { mailboxName, variablesName, yjsPrefix } from './life.js'
+import { type Entry, isOutsideBox, type Places, whyWaiting } from './places.js'
 import { isUnsent, mailboxStore } from './unsent-marks.js'
 
-/** `room` is the room's local name. It creates no database. Rejects with `Fault`, which is `StorageError`. */
-export async function readUnsent(room: string, Fault: new (message: string) => Error): Promise<boolean> {
+/** What a browser has stored of a room. */
+export interface Stored extends Pick<Places, 'storage'> {
+  /** The keys beside the last sealed copy, which include the marks. */
+  readonly keys: readonly unknown[]
+  readonly hasRoom: boolean
+  readonly merges: { readonly unmerged: readonly Entry[] } | undefined
+}
+
+export interface Unsent {
+  /** Undefined if a visit sends the work by itself. */
+  readonly why: string | undefined
+}
+
+/** Null if a server has all work. `room` is the room's local name. */
+export function unsentIn(room: string, { keys, hasRoom, merges, storage }: Stored): Unsent | null {
+  const why = whyWaiting(room, { unmerged: merges?.unmerged.filter(isOutsideBox) ?? [], storage })
+  return why || isUnsent(keys, hasRoom) ? { why } : null
+}
+
+/** `registry` is `registryName`. It creates no database. Rejects with `Fault`, which is `StorageError`. */
+export async function readUnsent(
+  room: string,
+  registry: string,
+  Fault: new (message: string) => Error,
+): Promise<Unsent | null> {
   try {
     const names = (await indexedDB.databases()).map(({ name = '' }) => name)
     const [logs, documents] = [variablesName(room).replace(/[^:]*$/, ''), yjsPrefix(room)]
     const hasRoom = names.some((name) => isItemOf(logs, name) || name.startsWith(documents))
-    return isUnsent(names.includes(mailboxName(room)) ? await keysIn(mailboxName(room)) : [], hasRoom)
+    const read = <T>(name: string, store: string, ask: Ask<T>): Promise<T | undefined> | undefined =>
+      names.includes(name) ? readIn(name, store, ask) : undefined
+    const keys = (await read(mailboxName(room), mailboxStore, (store) => store.getAllKeys())) ?? []
+    // The record of `storage/identities.ts`.
+    const merges = await read<Stored['merges']>(registry, 'rooms', (store) => store.get([room, 'merges']))
+    return unsentIn(room, { keys, hasRoom, merges, storage: () => localStorage })
   } catch (error) {
     throw new Fault(`this browser cannot tell whether it has unsent work: ${error}`)
   }
@@ -19,16 +48,22 @@ export function isItemOf(prefix: string, name: string): boolean {
   return name.startsWith(prefix) && !name.includes(':', prefix.length)
 }
 
-function keysIn(name: string): Promise<IDBValidKey[]> {
+type Ask<T> = (store: IDBObjectStore) => IDBRequest<T>
+
+function readIn<T>(name: string, store: string, ask: Ask<T>): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     const opening = indexedDB.open(name)
     // Another tab has deleted it meanwhile.
-    opening.onupgradeneeded = () => resolve(opening.transaction?.abort() ?? [])
+    opening.onupgradeneeded = () => resolve(void opening.transaction?.abort())
     opening.onerror = () => reject(opening.error)
     opening.onsuccess = () => {
-      const request = opening.result.transaction(mailboxStore).objectStore(mailboxStore).getAllKeys()
-      request.onsuccess = () => resolve(request.result)
-      request.onerror = () => reject(request.error)
+      try {
+        const request = ask(opening.result.transaction(store).objectStore(store))
+        request.onsuccess = () => resolve(request.result)
+        request.onerror = () => reject(request.error)
+      } catch (error) {
+        reject(error)
+      }
       opening.result.close()
     }
   })

@@ -2,7 +2,7 @@ import { ComityError } from '../client/errors.js'
 import { type forget, installed, type join } from '../client/join.js'
 import { localNameFor } from '../client/local-name.js'
 import { disposable, type Subscription } from '../client/observable.js'
-import type { Joining } from '../client/options.js'
+import { type Joining, localNameOf } from '../client/options.js'
 import { createRooms, type PageRooms, type RoomsPlatform } from '../client/page-rooms.js'
 import type { PageCondition } from '../contract/messages.js'
 import type { VisitOptions } from '../guests/guest/types.js'
@@ -50,7 +50,7 @@ export class MemoryPage implements TestPage {
       keysOf: network.keysOf,
       createPeer: (joining, onClosed) =>
         network.roomOf(joining).createPeer(visitor, joining, onClosed, this.#forGuests),
-      forgetRoom: async (joining, ifSaved) => network.roomOf(joining).forget(visitor, ifSaved),
+      forgetRoom: async (joining, ifSaved) => network.roomOf(joining).forget(visitor, localNameOf(joining), ifSaved),
     })
     this.join = (name, options) => this.#rooms.join(name, withAddress(options))
     this.forget = this.#rooms.forget
@@ -59,7 +59,7 @@ export class MemoryPage implements TestPage {
       const room = await localNameFor(name, options, network.keysOf)
       // A read of the disk follows the writes that have begun.
       await new Promise<void>((resolve) => network.world.after(0, 'read of marks', resolve))
-      return network.rooms.get(room)?.hasUnsentWork(visitor.browserId) ?? false
+      return Boolean(network.rooms.get(room)?.unsentOf(visitor, room))
     }
     this.visit = async (ticket, options = {}) => {
       this.#requireOpen()

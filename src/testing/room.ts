@@ -5,7 +5,7 @@ import type { RoomHandle } from '../client/room-handle.js'
 import type { GuestPlatform } from '../guests/platform.js'
 import { defaultSnapshotSizes } from '../host/log/state-machine.js'
 import type { PageMailbox } from '../mailbox/page-mailbox.js'
-import { isUnsent } from '../shared/unsent-marks.js'
+import { type Unsent, unsentIn } from '../shared/read-unsent.js'
 import type { Value } from '../shared/value.js'
 import { SimBrowser } from '../simulation/doubles/browser.js'
 import type { DeviceClockOptions } from '../simulation/doubles/clock.js'
@@ -169,13 +169,15 @@ export class TestRoom implements Stage {
   }
 
   /** Deletes what the page's browser has of the room, and returns whether it had any. Throws `conflict` while one of its tabs has it open. */
-  forget({ browserId, thread }: Visitor, ifSaved = false): boolean {
+  forget(visitor: Visitor, localName: string, ifSaved = false): boolean {
+    const { browserId, thread } = visitor
     const { browser, leftovers } = this.#siteOf(browserId)
     if (this.seats.some((seat) => seat.browser === browser && seat.thread !== thread)) {
       const message = 'another tab of this browser has the room open: leave or close it first. Nothing was deleted'
       throw new ComityError('conflict', message)
     }
-    if (ifSaved && this.hasUnsentWork(browserId)) throw new UnsentWorkError()
+    const unsent = ifSaved && this.unsentOf(visitor, localName)
+    if (unsent) throw new UnsentWorkError(unsent.why)
     const hadRoom = browser.disks.size > 0
     browser.forgetRoom()
     leftovers.clear()
@@ -183,9 +185,12 @@ export class TestRoom implements Stage {
     return hadRoom
   }
 
-  hasUnsentWork(browserId: string): boolean {
+  unsentOf({ browserId, thread }: Visitor, localName: string): Unsent | null {
     const browser = this.#sites.get(browserId)?.browser
-    return browser !== undefined && isUnsent([...browser.marks.stored.keys()], browser.disks.size > 0)
+    if (!browser) return null
+    const { marks, disks, merges, textStorage } = browser
+    const storage = () => textStorage.of(thread)
+    return unsentIn(localName, { keys: [...marks.stored.keys()], hasRoom: disks.size > 0, merges, storage })
   }
 
   /** The browser, which has no open page, has lost its storage. */

@@ -4,6 +4,7 @@ import { chunk } from '../../bridge/chunk.js'
 import { startWorker } from '../../bridge/client.js'
 import { storageLostAt, whenStorageLost } from '../../bridge/storage-loss.js'
 import { variablesName, yjsPrefix } from '../../shared/life.js'
+import { registryName } from '../../shared/registry-name.js'
 import { systemClock } from '../../shared/system-clock.js'
 import { storedCopies } from '../documents/stored-copies.js'
 import { errorOf } from '../error-of.js'
@@ -163,8 +164,9 @@ export const browserPlatform: PagePlatform = {
 export async function forgetRoom(joining: Joining, ifSaved?: boolean): Promise<boolean> {
   requireDatabaseList('forget()')
   const room = localNameOf(joining)
-  if (ifSaved && (await (await import('./unsent-work.js')).hasUnsentAtRest(room, ComityError, StorageError)))
-    throw new UnsentWorkError()
+  const check = ifSaved && (await import('./unsent-work.js'))
+  const unsent = check && (await check.unsentAtRest(room, registryName, ComityError, StorageError))
+  if (unsent) throw new UnsentWorkError(unsent.why)
   const started = await startWorker(browserLocks, joining.worker ?? undefined, false, noteCreated)
   if (!started.ok) throw errorOf(started.failure)
   const forgotten = await started.value.forget(room).finally(() => started.value.close())

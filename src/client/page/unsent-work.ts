@@ -1,17 +1,18 @@
 /** The check of `forget` with `ifSaved` (X8). It is a chunk, which shares no module with the page's entry: see `scripts/copies.ts`. */
 import { identityLockName } from '../../shared/life.js'
-import { isItemOf, readUnsent } from '../../shared/read-unsent.js'
+import { isItemOf, readUnsent, type Unsent } from '../../shared/read-unsent.js'
 import type { ComityError, StorageError } from '../errors.js'
 
 /** Longest wait for a tab that has just been closed, ms. The same as in the worker's `forget`. */
 const closedWithin = 1_000
 
 /** Rejects with `StorageError`, and with `conflict` while another tab could still add work. */
-export async function hasUnsentAtRest(
+export async function unsentAtRest(
   room: string,
+  registry: string,
   Conflict: typeof ComityError,
   Fault: typeof StorageError,
-): Promise<boolean> {
+): Promise<Unsent | null> {
   const { held = [] } = await navigator.locks.query()
   const tabs = held.map(({ name = '' }) => name).filter((name) => isItemOf(identityLockName(room, ''), name))
   const closing = new AbortController()
@@ -23,5 +24,5 @@ export async function hasUnsentAtRest(
       throw new Conflict('conflict', message)
     },
   )
-  return readUnsent(room, Fault)
+  return readUnsent(room, registry, Fault)
 }

@@ -60,7 +60,7 @@ export class Saved<S, A> {
   constructor(context: Context<S, A>, follower: Follower<S, A>) {
     this.#context = context
     this.#follower = follower
-    // `forget` deletes the keys that begin like this, up to the reducer's prefix.
+    // `forget` deletes the keys that begin like this, up to the reducer's prefix. `shared/places.ts` reads them.
     this.#prefix = `${savedPrefix}${context.peer.localName.length}:${context.peer.localName}:${context.prefix}`
   }
 

@@ -1,0 +1,65 @@
+/**
+ * Each place in a browser where a person's work can wait (X8). While any of them has work, `observeSaving` does not say
+ * `saved`, `hasUnsentWork` is true, and `forget` with `ifSaved` rejects. A new place belongs in this list.
+ *
+ * | place                                      | an open page asks | a closed room has | the work leaves                |
+ * |--------------------------------------------|-------------------|-------------------|--------------------------------|
+ * | an unsettled write, dispatch or vote       | `room.unsaved`    | a mark            | by itself                      |
+ * | the log, the variables and Yjs documents   | the box or keeper | a mark            | by itself                      |
+ * | the same of other tabs and earlier visits  | their marks       | their marks       | by itself                      |
+ * | the edits of a disconnected Yjs provider   | `withheld`        | a mark            | when it connects or ends       |
+ * | a `pending` entry of `room.unmerged`       | `unmerged`        | that, and a mark  | when its lock is free          |
+ * | any other entry of `room.unmerged`         | `unmerged`        | that              | when the app dismisses it      |
+ * | the stored actions of a reducer            | `storage`         | that              | when the app calls `replicate` |
+ *
+ * The last two need no mark, since the disk itself shows them. The conflicts of a variable and the dropped actions in a
+ * game are part of the room, so they are saved with it.
+ */
+import { isCopyId } from './reducer-copy.js'
+
+/** The places whose work does not leave by itself. */
+export interface Places {
+  /** The name of a document whose provider is disconnected and has edits. */
+  readonly withheld?: string | undefined
+  readonly unmerged: readonly Entry[]
+  /** Returns the browser's `localStorage`. It may throw. */
+  readonly storage: () => Pick<Storage, 'length' | 'key' | 'getItem'> | undefined
+}
+
+/** An entry of `room.unmerged`, or its stored record. */
+export interface Entry {
+  readonly id: string
+  readonly reason: string
+}
+
+/** Names the first of these places that has work, with the remedy. `room` is the room's local name. */
+export function whyWaiting(room: string, { withheld, unmerged, storage }: Places): string | undefined {
+  if (withheld !== undefined) return `the provider of the Yjs document ${JSON.stringify(withheld)} is disconnected`
+  if (unmerged.some((entry) => !isPending(entry))) return 'room.unmerged lists a conflict. Resolve or dismiss it'
+  if (unmerged.length > 0) return 'room.unmerged has a pending write. Keep the room open'
+  return hasActions(room, storage) ? 'a game has stored actions. Call replicate()' : undefined
+}
+
+export function isPending({ reason }: Entry): boolean {
+  return reason === 'pending'
+}
+
+/** False for a dismissed record, and for the copy of a game, which goes into the box with the room. */
+export function isOutsideBox({ id, reason }: Entry): boolean {
+  return reason !== 'dismissed' && !isCopyId(id)
+}
+
+/** `reducer/page/saved.ts` writes these keys. Its seeds and its own kinds of action are no work of a person. */
+function hasActions(room: string, open: Places['storage']): boolean {
+  try {
+    const storage = open()
+    for (let i = 0; storage && i < storage.length; i++) {
+      const key = storage.key(i)
+      if (key?.startsWith(`comity:actions:${room.length}:${room}:`) && storage.getItem(key)?.includes('"kind":"app"'))
+        return true
+    }
+  } catch {
+    // A browser that refuses `localStorage` has stored no action.
+  }
+  return false
+}
