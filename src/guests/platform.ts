@@ -1,6 +1,7 @@
 /** What guests and their members are given: by the browser, by `comity/node`, or by `comity/testing`. */
 import type { TextStorage } from '../client/page/platform.js'
 import { afterQueued } from '../shared/after-queued.js'
+import { browserLocks } from '../shared/browser-locks.js'
 import { type ChannelPlatform, createPlatform } from '../signaling/client/platform.js'
 import { type Direct, RtcDirect } from './direct.js'
 
@@ -47,7 +48,7 @@ export function browserPlatform(): GuestPlatform {
     isHidden: () => document.visibilityState === 'hidden',
     afterQueued,
     storage: () => localStorage,
-    locks: globalThis.navigator?.locks,
+    locks: browserLocks,
     listen({ hide, wake }) {
       const listening = new AbortController()
       const options = { signal: listening.signal }

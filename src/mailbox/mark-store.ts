@@ -1,4 +1,5 @@
 /** Keeps the marks of unsent work in IndexedDB. A Web Lock shows that the page of a mark lives (X8). */
+import { browserLocks } from '../shared/browser-locks.js'
 import { mailboxName } from '../shared/life.js'
 import { type Mark, type MarkStore, mailboxStore, markPrefix, trackedKey } from '../shared/unsent-marks.js'
 
@@ -37,7 +38,7 @@ export class BrowserMarks implements MarkStore {
     ]
     const released = new Promise((resolve) => ended.signal.addEventListener('abort', resolve))
     channel.onmessage = () => this.#listener()
-    navigator.locks.request(this.#lockOf(key), () => released).catch(() => {})
+    browserLocks.request(this.#lockOf(key), () => released).catch(() => {})
     this.#claimed = { key, channel, ended }
     return key
   }
@@ -55,7 +56,7 @@ export class BrowserMarks implements MarkStore {
       (store) => [store.getAllKeys(range), store.getAll(range), store.count(trackedKey)] as const,
     )
     // After the marks, since a page asks for its lock before it writes one.
-    const { held = [], pending = [] } = await navigator.locks.query()
+    const { held = [], pending = [] } = await browserLocks.query()
     const living = [...held, ...pending].filter(({ mode }) => mode === 'exclusive').map(({ name }) => name)
     const found = keys.result.map(String).map((key, i) => {
       const isOrphan = !living.includes(this.#lockOf(key))
@@ -95,7 +96,7 @@ export class BrowserMarks implements MarkStore {
     const claimed = this.#claimed
     if (!claimed || key === claimed.key || this.#awaited.has(key)) return
     this.#awaited.add(key)
-    navigator.locks
+    browserLocks
       .request(this.#lockOf(key), { mode: 'shared', signal: claimed.ended.signal }, () => this.#listener())
       .catch(() => {})
       .finally(() => this.#awaited.delete(key))

@@ -3,6 +3,7 @@
 import { chunk } from '../../bridge/chunk.js'
 import { startWorker } from '../../bridge/client.js'
 import { storageLostAt, whenStorageLost } from '../../bridge/storage-loss.js'
+import { browserLocks } from '../../shared/browser-locks.js'
 import { variablesName, yjsPrefix } from '../../shared/life.js'
 import { registryName } from '../../shared/registry-name.js'
 import { systemClock } from '../../shared/system-clock.js'
@@ -19,7 +20,7 @@ import { noteCreated, noteDeleted } from '../variables/created-databases.js'
 import { Leftovers } from '../variables/leftovers.js'
 import { followCondition, isLoneVoter, keepBusy, lastWordTakes } from './life/condition.js'
 import { postTabGoodbyes } from './life/goodbye.js'
-import { beginLife, browserLocks, forgetIdentity, recallIdentity, rememberIdentity } from './life/identity.js'
+import { beginLife, forgetIdentity, recallIdentity, rememberIdentity } from './life/identity.js'
 import { listenToPage } from './life/listen.js'
 import { storedNotes } from './life/stored-notes.js'
 import type { EarlyNetwork } from './network/early-network.js'
@@ -165,7 +166,7 @@ export async function forgetRoom(joining: Joining, ifSaved?: boolean): Promise<b
   requireDatabaseList('forget()')
   const room = localNameOf(joining)
   const check = ifSaved && (await import('./unsent-work.js'))
-  const unsent = check && (await check.unsentAtRest(room, registryName, ComityError, StorageError))
+  const unsent = check && (await check.unsentAtRest(room, registryName, browserLocks, ComityError, StorageError))
   if (unsent) throw new UnsentWorkError(unsent.why)
   const started = await startWorker(browserLocks, joining.worker ?? undefined, false, noteCreated)
   if (!started.ok) throw errorOf(started.failure)

@@ -10,14 +10,15 @@ const closedWithin = 1_000
 export async function unsentAtRest(
   room: string,
   registry: string,
+  locks: LockManager,
   Conflict: typeof ComityError,
   Fault: typeof StorageError,
 ): Promise<Unsent | null> {
-  const { held = [] } = await navigator.locks.query()
+  const { held = [] } = await locks.query()
   const tabs = held.map(({ name = '' }) => name).filter((name) => isItemOf(identityLockName(room, ''), name))
   const closing = new AbortController()
   const timer = setTimeout(() => closing.abort(), closedWithin)
-  await Promise.all(tabs.map((name) => navigator.locks.request(name, { signal: closing.signal }, () => {}))).then(
+  await Promise.all(tabs.map((name) => locks.request(name, { signal: closing.signal }, () => {}))).then(
     () => clearTimeout(timer),
     () => {
       const message = 'another tab of this browser has the room open: leave or close it first. Nothing was deleted'

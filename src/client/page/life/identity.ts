@@ -1,12 +1,7 @@
 /** The life lock of this tab, and the identity that it keeps over a reload. */
 import type { Claimed } from '../../../contract/protocol.js'
+import { browserLocks } from '../../../shared/browser-locks.js'
 import { lifeLockName } from '../../../shared/life.js'
-
-/**
- * The browser's own locks, kept from before the page can replace `navigator.locks` by `room.locks`.
- * A life must not wait for its own room.
- */
-export const browserLocks: LockManager = globalThis.navigator?.locks
 
 /**
  * Takes the life lock (L1). Resolves with a function that releases it. Calls `onlost` if the

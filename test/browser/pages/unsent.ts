@@ -1,0 +1,51 @@
+/** Visits of a room whose mailbox is in the page's memory, and a logout. */
+import { forget, join, type Room } from '../../../src/index.js'
+import { hasUnsentWork, mailbox, observeSaving } from '../../../src/mailbox/index.js'
+import { replicate } from '../../../src/reducer/index.js'
+import type { Copies } from './released-mailbox.js'
+
+export interface Trip {
+  readonly signaling: string
+  readonly secret: string
+  readonly copies: Copies
+  /** The box takes no copy. */
+  readonly isRefused?: boolean
+}
+
+const rules = { initial: 0, reduce: (sum: number, more: number) => sum + more }
+
+const unsent = {
+  room: undefined as unknown as Room,
+  copies: {} as Copies,
+  async enter({ signaling, secret, copies, isRefused }: Trip) {
+    const storage = mailbox({
+      list: async () => Object.keys(copies),
+      get: async (_box, id) => copies[id] && new Uint8Array(copies[id]),
+      async put(_box, id, bytes, replaces) {
+        if (isRefused) throw new Error('the test refuses this copy')
+        for (const old of replaces) delete copies[old]
+        copies[id] = [...bytes]
+      },
+    })
+    unsent.copies = copies
+    unsent.room = await join('trip', { defaults: '2027-02', signaling, secret, mailbox: storage, linger: 0 })
+  },
+  game: () => replicate(unsent.room, 'sum', rules),
+  saving(): string {
+    const { state, error } = observeSaving(unsent.room).current
+    return error ? `${state}: ${error.message}` : state
+  },
+  /** Resolves with the answer of `hasUnsentWork`, and with what `forget` has done. */
+  async logOut(secret: string): Promise<[boolean, string]> {
+    const isUnsent = await hasUnsentWork('trip', { secret })
+    return [isUnsent, await forget('trip', { secret, ifSaved: true }).then(() => 'deleted', String)]
+  },
+}
+
+declare global {
+  interface Window {
+    unsent: typeof unsent
+  }
+}
+
+window.unsent = unsent

@@ -1,0 +1,91 @@
+/** The places of unsent work in a real browser's IndexedDB, `localStorage` and Web Locks. */
+import { createSecret } from '../../src/client/secret.js'
+import { expect, type Tab, test } from './kit.js'
+import type { Copies } from './pages/released-mailbox.js'
+import type {} from './pages/unsent.js'
+import { loadBuild } from './released.js'
+
+/** A private room whose box passes from one visit to the next. */
+async function planTrip(server: { url: string } | null | undefined) {
+  const given = { signaling: String(server?.url), secret: await createSecret('trip') }
+  let copies: Copies = {}
+  async function reload(tab: Tab) {
+    await loadBuild(tab, 'present')
+    await tab.page.addScriptTag({ type: 'module', url: '/test/browser/pages/unsent.ts' })
+  }
+  return {
+    reload,
+    async enter(tab: Tab, isRefused = false) {
+      await reload(tab)
+      await tab.page.evaluate((trip) => window.unsent.enter(trip), { ...given, copies, isRefused })
+    },
+    async reach({ page }: Tab, saving: RegExp) {
+      await expect.poll(() => page.evaluate(() => window.unsent.saving())).toMatch(saving)
+      copies = await page.evaluate(() => window.unsent.copies)
+    },
+    leave: ({ page }: Tab) => page.evaluate(() => window.unsent.room.leave()),
+    logOut: ({ page }: Tab) => page.evaluate((secret) => window.unsent.logOut(secret), given.secret),
+  }
+}
+
+test('[X8] a logout keeps a listed conflict, and then a stored action', async ({ meet }) => {
+  const meadow = await meet('three browsers')
+  const [ann, ben] = [await meadow.open(), await meadow.open()]
+  const { enter, reach, leave, reload, logOut } = await planTrip(meadow.signaling)
+  for (const [tab, text, isRefused] of [
+    [ann, 'first', false],
+    [ann, 'of Ann', true],
+    [ben, 'of Ben', false],
+  ] as const) {
+    await enter(tab, isRefused)
+    await tab.page.evaluate((text) => window.unsent.room.store.set('text', text), text)
+    await reach(tab, isRefused ? /^local/ : /^saved$/)
+    await leave(tab)
+  }
+  await enter(ann)
+  await reach(ann, /^local: .*conflict/)
+  await reload(ann)
+  expect(await logOut(ann)).toEqual([true, expect.stringMatching(/^UnsentWorkError: .*conflict/)])
+
+  await enter(ann)
+  await ann.page.evaluate(async () => {
+    const { room } = window.unsent
+    await room.unmerged.loaded
+    await room.dismiss(room.unmerged.current.map(({ id }) => id))
+    const game = window.unsent.game()
+    await game.loaded
+    addEventListener('pagehide', () => void game.dispatch(1))
+  })
+  await reach(ann, /^saved$/)
+  await enter(ann)
+  await reach(ann, /^local: .*replicate/)
+  await leave(ann)
+  expect(await logOut(ann)).toEqual([true, expect.stringMatching(/^UnsentWorkError: .*replicate/)])
+
+  await enter(ann)
+  await ann.page.evaluate(() => void window.unsent.game())
+  await reach(ann, /^saved$/)
+  expect(await ann.page.evaluate(() => window.unsent.game().current)).toBe(1)
+  await leave(ann)
+  expect(await logOut(ann)).toEqual([false, 'deleted'])
+})
+
+test("[X8] marks and a logout use the browser's locks after the app has replaced navigator.locks", async ({ meet }) => {
+  const meadow = await meet('three browsers')
+  const ann = await meadow.open()
+  const { enter, reach, leave, logOut } = await planTrip(meadow.signaling)
+  await enter(ann)
+  await reach(ann, /^saved$/)
+  const held = await ann.page.evaluate(async () => {
+    const { room } = window.unsent
+    Object.defineProperty(navigator, 'locks', { value: room.locks, configurable: true })
+    // A page that runs again takes a new lock for its mark.
+    for (const type of ['freeze', 'resume']) document.dispatchEvent(new Event(type))
+    await room.store.set('text', 'first')
+    return (await room.locks.query()).held.map(({ name }) => name)
+  })
+  expect(held).toEqual([])
+  await reach(ann, /^saved$/)
+  await leave(ann)
+  expect(await logOut(ann)).toEqual([false, 'deleted'])
+})
