@@ -30,6 +30,7 @@ export class StatusLine {
   #isInvited = false
   /** Whether the room knows why a connection fails. Until then it may still come up. */
   #hasCause = false
+  #hadCompany = false
 
   /** `pause`: what it means for the person that the room has no majority. `continues`: the page can go on then. */
   constructor(pause: string, needsMajority: boolean, continues: boolean) {
@@ -52,6 +53,7 @@ export class StatusLine {
     })
     room.addEventListener('leaderchange', () => this.render())
     room.members.subscribe((members) => {
+      this.#hadCompany ||= members.length > 1
       // A page that is cut off can go on before the room has named a missing member.
       const away = members.filter(({ connected, self }) => !connected && !self).map(({ peerId }) => peerId)
       if (room.status === 'joining' && away.length > 0) this.#missing = away
@@ -148,6 +150,10 @@ export class StatusLine {
     this.#ledAt = performance.now()
     const { length } = members.current
     const away = members.current.filter(({ connected }) => !connected).length
+    if (!navigator.onLine && away === length - 1)
+      return { tone: 'rest', text: 'This browser is offline, so other devices are out of reach.' }
+    // A page that is cut off goes on as the only member, and cannot tell whether the others have left.
+    if (length === 1 && this.#hadCompany) return { tone: 'rest', text: 'No other member is connected now.' }
     if (length === 1) return { tone: 'calm', text: 'No other member yet: open a second tab or pair a device.' }
     const links = away === 0 ? 'all connected' : `${away} not connected to this page`
     return { tone: 'calm', text: `${length} members, ${links}` }
