@@ -61,7 +61,7 @@ async function askForSeat(ann: Phone, ben: Phone): Promise<void> {
   // With this write her room is a draft, which is ready. So only the waiting call can give the reason.
   await ann.page.evaluate(() => room.store.set('draft', 1))
   // The waiting call is only in her page's memory.
-  await ann.sees('Saving… · The microphone needs a connection')
+  await ann.sees('Saving… · An action waits for a connection')
   expect(await takeSeat(ben, 'Ben')).toBe(true)
   await ben.sees('Saved · ')
   expect(isAnswered).toBe(false)

@@ -121,7 +121,7 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
       await expect(conflict.getByRole('definition')).toHaveText(['of Ann', 'of Bob'])
       await photograph(bob, 'conflict')
       answered = (await conflict.innerText()).includes('“title”') ? '“title”' : '“place”'
-      await bob.press(answered === '“title”' ? 'Use the other value' : 'Keep the current value')
+      await bob.press(answered === '“title”' ? 'Use the unsaved value' : 'Keep the current value')
     }
     await expect(bob.page.getByRole('alert')).toHaveCount(0)
     const stored = await ann.page.evaluate(() =>
@@ -182,7 +182,7 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     await bob.closeLid()
     for (const button of ['Applause', 'Speak']) await ann.press(button)
     if (hosting !== 'npm run dev') {
-      for (const text of ['Saving… · The microphone waits for the other members', 'Not available', 'go on alone'])
+      for (const text of ['Saving… · Waiting for the other members', 'Not available', 'go on alone'])
         await ann.sees(text)
       await photograph(ann, 'waiting')
       await ann.press('Go on without them')

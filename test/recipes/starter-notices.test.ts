@@ -90,7 +90,7 @@ it('shows one conflict at a time, with both whole values and no author', async (
   )
   expect(page.texts('.notice')).toEqual([expect.not.stringMatching(/\b(you|your|yours|mine)\b/i)])
   expect(page.texts('h2, dd')).toEqual(['Two changes collided', `${long}1`, `${long}2`])
-  for (const clicks of [1, 2]) await page.press('Use the other value', clicks)
+  for (const clicks of [1, 2]) await page.press('Use the unsaved value', clicks)
   expect(page.texts('h2, dd')).toEqual(['Two changes collided', '1', '2'])
   await page.press('Keep the current value')
   expect([page.texts('.notice'), await storeOf(story, ann)]).toEqual([
@@ -109,10 +109,10 @@ it.each([
   const { story, ann, page } = await meetAfter(ofAnn, ofBen)
   expect(page.texts('dd')).toEqual(shown)
   story.watch(ann.page.room.store.set('title', 'newer'))
-  await page.press('Use the other value')
+  await page.press('Use the unsaved value')
   expect([await get(story, ann, 'title'), page.texts('dd')]).toEqual(['newer', ['newer', shown[1]]])
   expect(page.texts('.notice').join()).toContain('Please choose again')
-  await page.press('Use the other value')
+  await page.press('Use the unsaved value')
   expect([await get(story, ann, 'title'), page.texts('.notice')]).toEqual([chosen, []])
 })
 
@@ -134,11 +134,12 @@ it.each([
   expect(page.texts('dd, button')).toEqual(['3', 'Keep the current value'])
 })
 
-it('shows a key and a record in words, without a UUID or JSON', async () => {
+it('shows a key and a record in words, without a time, a UUID or JSON', async () => {
   const id = '1b9d6bcd-bbfd-4b2d-9b5d-ab8dfbbd4bed'
-  const card = (title: string) => write({ [`card/${id}`]: { title, by: id, tags: ['a', 'b'] } })
+  const card = (title: string) => write({ [`card/1798948507936-${id}`]: { title, by: id, tags: ['a', 'b'] } })
   const { page } = await meetAfter(card('Milk'), card('Tea'))
   expect(page.texts('.notice p')[0]).toContain('“card”')
+  expect(page.texts('dt')).toEqual(['Current', 'Not saved'])
   expect(page.texts('dd')).toEqual(['Milk', 'Tea'].map((title) => `by: #1b9d, tags: (a, b), title: ${title}`))
 })
 
@@ -173,7 +174,7 @@ it('with a server, one line follows offline work and a waiting call, each time',
     await ann.set('milk', round)
     await shows('Saved on this device · You are offline')
     const lock = ann.room.locks.request('microphone', () => {})
-    await shows('Saved on this device · The microphone needs a connection')
+    await shows('Saved on this device · An action waits for a connection')
     network.goOnline('ann')
     page.setOnline(true)
     await done(lock)

@@ -17,17 +17,23 @@ export function describeConflict(room: Room, write: Unmerged, current: { value: 
     if (!succeeded) throw new Error('The current value has just changed. Please choose again.')
     await keep()
   }
-  const what = key.replace(uuid, '').split('/').filter(Boolean).join(' ') || 'an entry'
   const cause = reason === 'limit' ? 'did not fit into the room' : 'was made while people were not connected'
-  const other = ['Other', kind === 'deletion' ? '(deleted)' : inWords(value)]
+  const other = ['Not saved', kind === 'deletion' ? '(deleted)' : inWords(value)]
   // Only the app knows whether two counts add up.
   const isCount = kind === 'counter'
   return {
     title: 'Two changes collided',
-    text: `A change of “${what}” ${cause}.`,
+    text: `A change of “${keyInWords(key)}” ${cause}.`,
     values: isCount ? [other] : [['Current', inWords(current?.value)], other],
-    choices: { 'Keep the current value': keep, ...(!isCount && { 'Use the other value': replace }) },
+    choices: { 'Keep the current value': keep, ...(!isCount && { 'Use the unsaved value': replace }) },
   }
+}
+
+/** Leaves out UUIDs and times in ms, with the marks that join them to the rest. */
+function keyInWords(key: string): string {
+  const parts = key.replace(uuid, '/').split(/\/|\d{13,}/)
+  const words = parts.map((part) => part.replace(/^[-_.:\s]+|[-_.:\s]+$/g, ''))
+  return words.filter(Boolean).join(' ') || 'an entry'
 }
 
 /** The whole value, since two values may differ only at their ends. An id keeps its first four digits. */

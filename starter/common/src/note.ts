@@ -4,16 +4,16 @@ import type { Room } from 'comity'
 import { ComityProvider } from 'comity/yjs'
 import { yCollab, yUndoManagerKeymap } from 'y-codemirror.next'
 import { Doc } from 'yjs'
-import { findRoom, remember } from './rooms.ts'
+import { nameRoom } from './rooms.ts'
 
 /** A shared text: all pages may type at once, also offline. Returns a function that closes the editor. */
 export function showNote(room: Room, parent: HTMLElement): () => void {
   const doc = new Doc()
   const provider = new ComityProvider(room, 'note', doc)
   provider.on('error', console.warn)
-  const known = findRoom(location.hash.slice(1))
+  const secret = location.hash.slice(1)
   // The note's first line names the room in this browser's list.
-  doc.on('update', () => known && remember({ ...known, title: /\S.{0,60}/.exec(`${doc.getText()}`)?.[0] ?? '' }))
+  doc.on('update', () => nameRoom(secret, /\S.{0,60}/.exec(`${doc.getText()}`)?.[0] ?? ''))
   const editor = new EditorView({
     parent,
     extensions: [

@@ -2,7 +2,7 @@ import { createSecret, roomAddress } from 'comity'
 import { mailbox } from 'comity/mailbox'
 import { nostr } from 'comity/nostr'
 import { readMeeting } from './meeting.ts'
-import { findRoom, listRooms, remember } from './rooms.ts'
+import { cleanSecret, listRooms, remember } from './rooms.ts'
 
 /** Each secret makes a different private room of this name. */
 export const name = 'stand-up'
@@ -33,10 +33,13 @@ export function optionsOf(secret: string, create: boolean) {
  */
 export async function roomOptions() {
   const asked = location.hash.slice(1) || listRooms()[0]?.secret || 'new'
-  const secret = asked === 'new' ? await createSecret(name) : asked
-  await roomAddress(name, secret)
+  const given = asked === 'new' ? await createSecret(name) : asked
+  await roomAddress(name, given)
+  const secret = cleanSecret(given)
   history.replaceState(null, '', `#${secret}`)
-  const { title = '', isOwn = asked === 'new' } = findRoom(secret) ?? {}
-  remember({ secret, title, isOwn, openedAt: Date.now() })
-  return optionsOf(secret, isOwn)
+  const now = Date.now()
+  const added = { secret, title: '', isOwn: asked === 'new', openedAt: now }
+  const known = listRooms().find((one) => one.secret === secret) ?? added
+  remember({ firstOpenedAt: known.openedAt, ...known, openedAt: now })
+  return optionsOf(secret, known.isOwn)
 }

@@ -18,14 +18,16 @@ export function describeStatus(
   const pages = room.members.current.filter(({ connected, keeper }) => connected && !keeper).length
   function cause(): string {
     // A ready room has a reason only while it is cut off, after a call has had to wait.
-    if (why && room.status === 'ready') return 'The microphone needs a connection'
+    if (why && room.status === 'ready') return 'An action waits for a connection'
     if (!isOnline) return 'You are offline'
-    if (error instanceof MailboxError && error.reason === 'unreachable') return 'The server does not answer'
+    if (error instanceof MailboxError && error.reason === 'unreachable')
+      return 'The server does not answer, or this network blocks it'
     if (failure && room.status !== 'ready') return `Still looking for other pages. Last error: ${failure}`
-    if (why?.reason === 'no-quorum') return 'The microphone waits for the other members to come back'
+    if (why?.reason === 'no-quorum') return 'Waiting for the other members to come back'
     if (why?.reason === 'no-member') return 'Waiting for a member to open this room'
     if (why?.reason === 'unreachable') return 'Cannot connect to the other members'
     if (error && state === 'saved') return 'The server has lost a copy, so earlier work may be missing'
+    if (error?.code === 'conflict') return 'A change is not in the room yet'
     if (error) return `Absent people will not see new work yet: ${error.message}`
     if (room.status !== 'ready') return 'Connecting…'
     return pages > 1 ? `${pages} pages are here` : 'Only this page is here'

@@ -1,5 +1,5 @@
 import { fromTemplate, notice } from './dom.ts'
-import { describeVisit, type KnownRoom, listRooms } from './rooms.ts'
+import { describeVisit, type KnownRoom, listRooms, titleOf } from './rooms.ts'
 import type { Question } from './status.ts'
 import { removeRoom, sendWork } from './unsent.ts'
 
@@ -13,10 +13,14 @@ function rowOf(known: KnownRoom): Element {
   const part = (selector: string) => row.querySelector(selector) as HTMLElement
   const button = part('button')
   part('a').setAttribute('href', `#${known.secret}`)
-  if (known.title) part('a').textContent = known.title
+  part('a').textContent = titleOf(known)
   part('.visit').textContent = describeVisit(known)
-  sendWork(known, (isUnsent) => (part('.warning').hidden = !isUnsent)).catch(console.warn)
   const ask = (question?: Question) => row.lastElementChild?.replaceWith(question ? notice(question) : button)
   button.onclick = () => removeRoom(known.secret, ask, () => row.remove())
+  sendWork(known, (warning) => {
+    Object.assign(part('.warning'), { textContent: warning, hidden: !warning })
+    // A question about unsent work ends when that work is sent.
+    if (!warning) ask()
+  }).catch(console.warn)
   return row
 }

@@ -1,6 +1,6 @@
 import { type ReactNode, useEffect, useState } from 'react'
 import { Notice } from './notice.tsx'
-import { describeVisit, type KnownRoom, listRooms } from './rooms.ts'
+import { describeVisit, type KnownRoom, listRooms, titleOf } from './rooms.ts'
 import type { Question } from './status.ts'
 import { removeRoom, sendWork } from './unsent.ts'
 
@@ -16,23 +16,29 @@ export function List(): ReactNode {
         </a>
       </header>
       {rooms.map((known) => (
-        <Row key={known.secret} known={known} onRemoved={() => setRooms(listRooms)} />
+        <Row key={known.secret} known={known} onRemoved={() => setRooms((all) => all.filter((one) => one !== known))} />
       ))}
     </>
   )
 }
 
 function Row({ known, onRemoved }: { known: KnownRoom; onRemoved: () => void }): ReactNode {
-  const [isUnsent, setUnsent] = useState(false)
+  const [warning, setWarning] = useState('')
   const [question, ask] = useState<Question>()
-  useEffect(() => void sendWork(known, setUnsent).catch(console.warn), [known])
+  useEffect(() => {
+    sendWork(known, (warning) => {
+      setWarning(warning)
+      // A question about unsent work ends when that work is sent.
+      if (!warning) ask(undefined)
+    }).catch(console.warn)
+  }, [known])
   return (
     <section>
       <h2>
-        <a href={`#${known.secret}`}>{known.title || 'Untitled room'}</a>
+        <a href={`#${known.secret}`}>{titleOf(known)}</a>
       </h2>
       <p>{describeVisit(known)}</p>
-      {isUnsent && <p className="warning">Not sent yet</p>}
+      {warning && <p className="warning">{warning}</p>}
       {question && <Notice {...question} />}
       <button
         className="quiet"
