@@ -139,6 +139,33 @@ describe('[X8] a move that a reducer has stored offline', () => {
   })
 })
 
+describe('[X8] the pending copy of a game', () => {
+  it('is saved, since another browser merges it from the box', async () => {
+    const { enter, network, reach, done, until, logOut, close } = await plan()
+    // Takes the old date, since a page with a witness decides no move offline.
+    async function play(name: string, move: string, state: string) {
+      const person = await enter(name, { defaults: '2027-01' })
+      await done(replicate(person.room, 'chess', rules).dispatch(move))
+      await reach(person, state)
+      await person.crash()
+    }
+    await play('ann', 'e4', 'saved')
+    network.goOffline('ann')
+    await play('ann', 'of Ann', 'local')
+    await play('ben', 'of Ben', 'saved')
+    network.goOnline('ann')
+    const list = await enter('ann')
+    await reach(list, 'saved')
+    await done(list.room.unmerged.loaded)
+    expect(list.room.unmerged.current).toMatchObject([{ key: 'reducer/chess/', reason: 'pending' }])
+    await close(list)
+    expect(await logOut()).toBe('deleted')
+    const game = replicate((await enter('cat')).room, 'chess', rules)
+    await until(() => game.current.length === 3)
+    expect([...game.current].sort()).toEqual(['e4', 'of Ann', 'of Ben'])
+  })
+})
+
 describe('[X7][X8] a win is final if the room still shows it under saved', () => {
   /** The manual's sample. Returns all that it has shown. */
   function showSeat(room: Room): string[] {
