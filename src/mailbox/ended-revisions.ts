@@ -3,8 +3,9 @@
  * revisions, and the room may have given the old number to another page's write.
  */
 import type { RoomConnection } from '../client/page/connection/connection.js'
-import type { StoreLoss } from '../contract/messages.js'
-import type { Command } from '../machine/command.js'
+import type { Call, StoreLoss } from '../contract/messages.js'
+
+type Command = Extract<Call, { type: 'write' }>['command']
 
 /** A comparison of a command that this page has made and not yet sent, so that it may still change. */
 interface Unsent {
@@ -20,9 +21,10 @@ export class EndedRevisions {
   constructor(connection: RoomConnection) {
     connection.listen({
       reset: ({ store }, successor) => {
-        if (!successor) return
+        const upTo = successor?.shared?.upTo
+        if (upTo === undefined) return
         for (const write of store) this.#last.set(write.key, write)
-        connection.unsaved.has(({ command }) => command && this.restate(command, successor.shared.upTo))
+        connection.unsaved.has(({ command }) => command && this.restate(command, upTo))
       },
     })
   }
