@@ -139,7 +139,7 @@ it('shows a key and a record in words, without a time, a UUID or JSON', async ()
   const card = (title: string) => write({ [`card/1798948507936-${id}`]: { title, by: id, tags: ['a', 'b'] } })
   const { page } = await meetAfter(card('Milk'), card('Tea'))
   expect(page.texts('.notice p')[0]).toContain('“card”')
-  expect(page.texts('dt')).toEqual(['Current', 'Not saved'])
+  expect(page.texts('dt')).toEqual(['Current', 'Unsaved'])
   expect(page.texts('dd')).toEqual(['Milk', 'Tea'].map((title) => `by: #1b9d, tags: (a, b), title: ${title}`))
 })
 

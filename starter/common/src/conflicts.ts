@@ -4,7 +4,7 @@ import type { Question } from './status.ts'
 
 const uuid = /([\da-f]{4})[\da-f]{4}(?:-[\da-f]{4}){3}-[\da-f]{12}/g
 
-/** Asks about a write that a merge has set aside. `current` is what the store has under its key. */
+/** Asks about a write that a merge or a lost edit has set aside. `current` is what the store has under its key. */
 export function describeConflict(room: Room, write: Unmerged, current: { value: Value } | undefined): Question {
   const { id, kind, key, value, reason } = write
   const keep = () => room.dismiss([id])
@@ -17,12 +17,12 @@ export function describeConflict(room: Room, write: Unmerged, current: { value: 
     if (!succeeded) throw new Error('The current value has just changed. Please choose again.')
     await keep()
   }
-  const cause = reason === 'limit' ? 'did not fit into the room' : 'was made while people were not connected'
-  const other = ['Not saved', kind === 'deletion' ? '(deleted)' : inWords(value)]
+  const cause = reason === 'limit' ? 'did not fit into the room' : 'was set aside, since the room changed meanwhile'
+  const other = ['Unsaved', kind === 'deletion' ? '(deleted)' : inWords(value)]
   // Only the app knows whether two counts add up.
   const isCount = kind === 'counter'
   return {
-    title: 'Two changes collided',
+    title: reason === 'limit' ? 'The room is full' : 'Two changes collided',
     text: `A change of “${keyInWords(key)}” ${cause}.`,
     values: isCount ? [other] : [['Current', inWords(current?.value)], other],
     choices: { 'Keep the current value': keep, ...(!isCount && { 'Use the unsaved value': replace }) },

@@ -39,7 +39,7 @@ function readRows(): KnownRoom[] {
 export const titleOf = (room: KnownRoom): string =>
   room.title || `Room of ${inWords(room.firstOpenedAt ?? room.openedAt)}`
 
-export const describeVisit = (room: KnownRoom): string => `Opened ${inWords(room.openedAt)}`
+export const describeVisit = (room: KnownRoom): string => `Last opened ${inWords(room.openedAt)}`
 
 function inWords(time: number): string {
   return new Date(time).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' })
