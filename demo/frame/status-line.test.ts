@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { planTrip } from '../../src/mailbox/test-trip.js'
 import { blankPage } from '../../test/recipes/harness.js'
@@ -7,7 +6,7 @@ import { StatusLine } from './status-line.js'
 it('does not ask a page that is offline, or has just had company, to open a second tab', async () => {
   const { enter, network, until } = await planTrip()
   const [document, navigator] = [blankPage(), { onLine: true }]
-  document.body.innerHTML = readFileSync(new URL('./status.html', import.meta.url), 'utf8')
+  document.body.innerHTML = '<p id="status-line"></p><p id="status-text"></p><button id="status-reload"></button>'
   const { HTMLElement, HTMLButtonElement } = document.defaultView ?? expect.fail()
   const globals = { document, navigator, HTMLElement, HTMLButtonElement, addEventListener() {}, setInterval() {} }
   const ann = await enter('ann')
