@@ -23,6 +23,27 @@ describe('[X10] behind a firewall that blocks WebSockets, while the box answers'
     await ann.crash()
     expect(await visit('ben', ({ store }) => store())).toEqual({ milk: 1 })
   })
+
+  it('an invited browser drafts on the copy, decides nothing, and merges later', async () => {
+    const { network, open, visit, until, done } = await planTrip(new TestStorage())
+    await visit('ben', ({ set }) => set('tea', 2))
+    network.stopServer()
+    const ann = await open('ann', { create: false, onWaiting() {} })
+    const saving = observeSaving(ann.room)
+    await ann.set('milk', 1)
+    await until(() => saving.current.state === 'local')
+    expect(saving.current.error?.message).toMatch(/WebSockets$/)
+    expect(await ann.store()).toEqual({ tea: 2, milk: 1 })
+    const seat = ann.room.store.compareAndSet('seat', { revision: 0 }, 'ann')
+    network.goOffline('ann')
+    network.startServer()
+    await visit('ben', ({ set }) => set('seat', 'ben'))
+    network.goOnline('ann')
+    expect(await done(seat)).toBe(false)
+    await until(() => saving.current.state === 'saved')
+    await ann.crash()
+    expect(await visit('ben', ({ store }) => store())).toEqual({ tea: 2, milk: 1, seat: 'ben' })
+  })
 })
 
 it('[X10] a browser that knows that it is offline blames no firewall', async () => {

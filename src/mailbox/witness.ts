@@ -282,6 +282,8 @@ export class Witness {
       return this.isCutOff || facts.changedAt !== changedAt || awaitsElection(facts)
     }
     if (!this.isCutOff && ((await links()?.reasonAgainstFork()) || (await this.#followsBox(isVoid)) || isVoid())) return
+    // A browser without a log drafts on the copy, if the box answers although signaling does not.
+    if (this.isCutOff && peer.members.length === 0 && this.#box.listed && (await this.#follow())) return
     await peer.connection.call(ownFork)
   }
 
@@ -294,8 +296,12 @@ export class Witness {
       this.#stopReading = () => resolve(timer.cancel())
       void this.#reader.read().then(this.#stopReading)
     })
+    return this.#follow(isVoid)
+  }
+
+  async #follow(isVoid?: () => boolean): Promise<boolean | null> {
     await this.#reader.take()
-    return !isVoid() && connection.call({ type: 'mail.follow', consistency: 'local', mayFork: true })
+    return !isVoid?.() && this.#parts.peer.connection.call({ type: 'mail.follow', consistency: 'local', mayFork: true })
   }
 
   #lookLater(): void {
