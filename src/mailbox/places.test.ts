@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import type { Room } from '../client/room.js'
 import { editKey } from '../client/store/edit.js'
 import { replicate } from '../reducer/index.js'
 import { observeSaving } from './index.js'
@@ -163,40 +162,5 @@ describe('[X8] the pending copy of a game', () => {
     const game = replicate((await enter('cat')).room, 'chess', rules)
     await until(() => game.current.length === 3)
     expect([...game.current].sort()).toEqual(['e4', 'of Ann', 'of Ben'])
-  })
-})
-
-describe('[X7][X8] a win is final if the room still shows it under saved', () => {
-  /** The manual's sample. Returns all that it has shown. */
-  function showSeat(room: Room): string[] {
-    const shown: string[] = []
-    const show = (text: string) => shown.at(-1) !== text && shown.push(text)
-    const [seat, saving] = [room.store.observe('seat/7'), observeSaving(room)]
-    function draw() {
-      if (seat.current?.value !== room.user) show(seat.current ? 'Taken' : 'Free')
-      else show(saving.current.state === 'saved' ? 'Yours' : 'Yours, but not final yet')
-    }
-    seat.subscribe(draw)
-    saving.subscribe(draw)
-    return shown
-  }
-  const take = (room: Room) => room.store.compareAndSet('seat/7', { revision: 0 }, room.user)
-
-  it('her call has won and saved follows, but only his seat is ever shown as final', async () => {
-    const { enter, network, done, reach } = await plan()
-    const ann = await enter('ann')
-    await reach(ann, 'saved')
-    const hers = showSeat(ann.room)
-    ann.room.unmerged.subscribe((writes) => void ann.room.dismiss(writes.map(({ id }) => id)))
-    expect(await done(take(ann.room))).toBeTruthy()
-    network.goOffline('ann')
-    const ben = await enter('ben')
-    const his = showSeat(ben.room)
-    expect(await done(take(ben.room))).toBeTruthy()
-    await reach(ben, 'saved')
-    network.goOnline('ann')
-    await reach(ann, 'saved')
-    expect(hers).toEqual(['Free', 'Yours, but not final yet', 'Taken'])
-    expect([his.includes('Taken'), his.at(-1)]).toEqual([false, 'Yours'])
   })
 })

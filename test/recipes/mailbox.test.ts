@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { JoinOptions } from '../../src/index.js'
+import type { JoinOptions, Room } from '../../src/index.js'
 import * as entry from '../../src/mailbox/index.js'
 import { planTrip } from '../../src/mailbox/test-trip.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
@@ -65,6 +65,31 @@ it("passes work on through the app's own storage", async () => {
   await ann.saved()
   await ann.crash()
   expect(await (await enter('ben', options)).store()).toEqual({ city: 'Porto' })
+})
+
+it('[X7][X8] her call has won and saved follows, but only his seat is ever shown as final', async () => {
+  const { enter, network, done, until } = await planTrip()
+  const saved = ({ room }: { room: Room }) => until(() => entry.observeSaving(room).current.state === 'saved')
+  async function showSeat({ room }: { room: Room }) {
+    const shown: string[] = []
+    const show = (text: string) => shown.at(-1) !== text && shown.push(text)
+    const take = await evaluate<() => Promise<boolean>>(blockOf(manual, 'seat/7'), { ...entry, room, show }, 'take')
+    return { shown, take }
+  }
+  const ann = await enter('ann')
+  await saved(ann)
+  const hers = await showSeat(ann)
+  ann.room.unmerged.subscribe((writes) => void ann.room.dismiss(writes.map(({ id }) => id)))
+  expect(await done(hers.take())).toBe(true)
+  network.goOffline('ann')
+  const ben = await enter('ben')
+  const his = await showSeat(ben)
+  expect(await done(his.take())).toBe(true)
+  await saved(ben)
+  network.goOnline('ann')
+  await saved(ann)
+  expect(hers.shown).toEqual(['Free', 'Yours, but not final yet', 'Taken'])
+  expect([his.shown.includes('Taken'), his.shown.at(-1)]).toEqual([false, 'Yours'])
 })
 
 itRunsEveryBlock(manual)

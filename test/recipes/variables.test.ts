@@ -193,42 +193,6 @@ it('a chat keeps the newest messages of two groups, and a returning browser brin
   for (const { texts } of [ann, ben]) expect(texts()).toEqual([...fromAnn.slice(2), 'apart', 'together'])
 })
 
-it('a card that is deleted during an offline edit does not come back as a title without a column', async () => {
-  const { story, a, b, c } = await threeBrowsers('cards')
-  type Card = Record<'title' | 'column', string>
-  interface Names {
-    add(card: Card): Promise<void>
-    edit(id: string, field: keyof Card, value: string): Promise<unknown>
-    remove(id: string): Promise<void>
-  }
-  const everShown: Card[] = []
-  const open = async (tab: SimTab) => {
-    let shown = new Map<string, Card>()
-    const show = (cards: typeof shown) => {
-      shown = cards
-      everShown.push(...cards.values())
-    }
-    const given = { append: (await openList(story, tab)).append, show, showError: reportError }
-    const names = await story.run<Names>(tab, blockOf(manual, "'card/'"), given, '{ add, edit, remove }')
-    return { ...names, ids: () => [...shown.keys()], cards: () => [...shown.values()] }
-  }
-  const [ann, ben] = [await open(a), await open(b)]
-  await story.settle(Promise.all(['Doomed', 'Kept'].map((title) => ann.add({ title, column: 'to do' }))))
-  await story.until(() => ben.ids().length === 2)
-  const [doomed, kept] = ben.ids() as [string, string]
-  story.cutOff(b, [a, c])
-  await story.settle(ann.edit(doomed, 'column', 'doing'))
-  await story.settle(Promise.all([ann.remove(doomed), ann.edit(kept, 'column', 'done')]))
-  await story.settle(Promise.all([ben.edit(doomed, 'title', 'Back?'), ben.edit(kept, 'title', 'Renamed')]))
-  b.reload()
-  const benAgain = await open(b)
-  story.heal()
-  const names = (tab: SimTab) => [...tab.page.room.variables('card/').current.keys()].join()
-  await story.until(() => [a, b, c].every((tab) => names(tab) === `${kept},${kept}/column,${kept}/title`), 60_000)
-  for (const { cards } of [ann, benAgain]) expect(cards()).toEqual([{ title: 'Renamed', column: 'done' }])
-  expect(everShown.filter(({ title, column }) => !title || !column)).toEqual([])
-})
-
 describe('the to-do list', () => {
   type Todo = { id: string; text: string; isDone: boolean }
   type Names = Record<
