@@ -26,6 +26,11 @@ const missesMax = 2
 const litterMax = { copies: 4, bytes: 8_000 } as const
 /** Another browser's parts without a change are ended after this long, ms: the largest upload on a slow line. */
 const straysLast = 3_600_000
+/**
+ * Generations go on above this once a copy of version 2 leads. A page of 0.11.0 cannot read such a copy, and counts on
+ * from its own, which it would have to send for decades to get here.
+ */
+const changesFloor = 2 ** 31
 
 export interface SealOptions {
   /** The ids of the copies whose whole content the new one has. */
@@ -177,7 +182,7 @@ export class Box {
   async seal(parts: Omit<Content, 'generation'>, options: SealOptions = {}): Promise<Outgoing> {
     const { browser = '', isTidying = false } = options
     const [listing, setting, bytes] = [this.#listing, this.#setting, bytesOf(parts)]
-    const generation = Math.max(this.#last?.content.generation ?? 0, listing.generation) + 1
+    const generation = this.#nextGeneration
     this.hasChanges ||= this.mayChange && bytes > sizes.whole
     if (!this.hasChanges) return this.#packer.seal({ ...parts, generation })
     if (bytes > contentBytesMax) throw tooLargeRoom()
@@ -226,6 +231,11 @@ export class Box {
     return isKept
   }
 
+  /** True if a page of 0.11.0 could pass that copy, and could not pass the next. Call it after a read. */
+  isBelowFloor({ sealed }: Outgoing): boolean {
+    return (sealed as Content).generation < changesFloor && this.#nextGeneration > changesFloor
+  }
+
   /** Tells later visits that this browser's work is too large for the box. Call it after a read. */
   async leaveNote(browser: string): Promise<void> {
     if (this.notes.lack(browser)) await this.#putNote({ browser, at: this.#clock.now().wall }, this.notes.endedBy())
@@ -241,6 +251,18 @@ export class Box {
   async #putNote(note: Note, replaces: string[]): Promise<void> {
     const { id, bytes } = await this.#packer.seal(contentOfNote(note))
     await this.#ground.storage.put(this.#name, id, bytes, replaces)
+  }
+
+  /**
+   * X7: the first copy of version 2 stays below the floor, since it would pass a saved copy that this page has not
+   * listed. No copy passes one whose letter this release cannot read.
+   */
+  get #nextGeneration(): number {
+    const [{ generation, readable }, [leading]] = [this.#listing, this.ranked]
+    const floor = leading && isLayer(leading) ? changesFloor : 0
+    const unread = this.idsWith('newer').flatMap((id) => readable.get(id)?.content.generation ?? [])
+    const next = Math.max(floor, generation, this.#last?.content.generation ?? 0) + 1
+    return Math.min(next, ...unread.map((one) => one - 1))
   }
 
   get #setting(): Setting {

@@ -4,7 +4,7 @@ import type { Waiting } from '../client/page/waiting/waiting.js'
 import { roomKeysOf } from '../shared/secret.js'
 import { ComityProvider } from '../yjs/index.js'
 import { MailboxError } from './index.js'
-import { idOf, keysOf, seal } from './seal.js'
+import { type Content, idOf, keysOf, seal, unseal } from './seal.js'
 import { planTrip, sealAs, TestStorage } from './test-trip.js'
 
 /** Ann has written a key and a document, and then Ben a key. `earlier` is the box between the two. */
@@ -65,7 +65,7 @@ describe('[X1] a box in a bad state', () => {
     expect([await visit('ann', ({ store }) => store()), warnings]).toEqual([{ ann: 1, ben: 1 }, []])
   })
 
-  it.each(['format', 'letter'])('a copy with a newer %s is named, and never replaced', async (part) => {
+  it.each(['format', 'letter'])('a copy with a newer %s is named, and neither replaced nor passed', async (part) => {
     const { storage, secret, enter, network } = await afterTwoVisits()
     const { key } = await keysOf('trip', (await roomKeysOf('trip', secret))?.linkKey)
     const content = { generation: 99, stamp: '', letter: Uint8Array.of(1), documents: [] }
@@ -81,6 +81,9 @@ describe('[X1] a box in a bad state', () => {
       2,
       { ann: 1, ben: 1, more: 1 },
     ])
+    // Otherwise the newer pages would merge their saved work into this copy.
+    const own = await unseal([...storage.copies.values()].at(-1) as Uint8Array, key)
+    expect((own as Content).generation).toBeLessThan(content.generation)
   })
 
   it('a copy that claims a later version without a seal is damaged, and is replaced', async () => {

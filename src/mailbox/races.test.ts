@@ -119,6 +119,18 @@ function openBox(seed: string, changed: Partial<typeof sizes> = {}) {
 }
 
 describe('[X11] two pages race', () => {
+  it('[X7] the first change of a box does not pass a copy that was saved meanwhile', () => {
+    const { open, run } = openBox('first change', { whole: 1_000 })
+    return run(async () => {
+      const [ann, ben] = [open('ann'), open('ben')]
+      for (const page of [ann, ben]) await page.take()
+      const [his, hers] = [await ben.seal(), await ann.seal(3_000)]
+      await ben.send(his)
+      await ann.send(hers)
+      expect(ann.box.ranked.map(({ id }) => id)).toEqual([his.copy.id, hers.copy.id])
+    })
+  })
+
   it('a base stays for a change that was saved before its end', () => {
     const { open, run, found, stored } = openBox('stays')
     return run(async () => {

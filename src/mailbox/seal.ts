@@ -19,7 +19,7 @@ const itemsMax = 1_000_000
 
 /** A whole room. A copy of version 1 has just this. */
 export interface Content {
-  /** Above that of each copy that its writer knew. So the highest one in a box never falls. */
+  /** Above that of each copy that its writer has read. So the highest one in a box never falls. */
   readonly generation: number
   /** As in `WrittenLetter`. */
   readonly stamp: string

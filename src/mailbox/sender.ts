@@ -262,7 +262,7 @@ export class Sender {
     await read(listed)
     const isKept = await this.#box.confirm(copy, read)
     if (visit !== reader.visit) return false
-    if (!isKept) {
+    if (!isKept || this.#box.isBelowFloor(copy)) {
       this.#hasFollowed = true
       this.changed()
       this.hurry()

@@ -223,6 +223,29 @@ describe.runIf(isInHistory('0.11.0'))('a page of 0.11.0', () => {
       expect(entries.map(({ key }) => key)).toEqual(expect.arrayContaining(['more', 'photo', 'word/b', 'word/c']))
     },
   )
+
+  it('[X7][X11] never leads a box with changes, however many copies it sends', async () => {
+    const [older, { enter, done, until, world }] = [await loadCode('0.11.0'), openRoom('cached')]
+    const book = ({ room }: { room: Room }) => done(room.store.compareAndSet('seat', { revision: 0 }, room.user))
+    const first = await enter(older, 'ann')
+    await done(first.room.store.set('photo', photo))
+    await first.add('a')
+    first.kill()
+    const cat = await enter(present, 'cat', { changes: true })
+    expect(await book(cat)).toBe(true)
+    await until(() => cat.room.unsaved.current === 0 && cat.status.current.state === 'current')
+    cat.kill()
+
+    const ann = await enter(older, 'ann')
+    expect(await book(ann)).toBe(true)
+    for (let i = 0; i < 5; i++) await done(ann.room.store.set('more', i)).then(() => world.run(10_000))
+    ann.kill()
+    const { room } = await enter(present, 'cat', { changes: true })
+    await world.run(10_000)
+    const entries = await done(Promise.all(['seat', 'more'].map((key) => room.store.get(key))))
+    expect(entries.map((entry) => entry?.value)).toEqual(['cat', 4])
+    expect(room.unmerged.current).toMatchObject([{ key: 'seat', value: 'ann' }])
+  })
 })
 
 describe.runIf(isInHistory('0.12.0'))("[F5][S19] a page of 0.12.0 at today's barrier", () => {
