@@ -52,6 +52,6 @@ it('what is not needed can be missing', () => {
 it('without a list of databases, only export() and forget() are refused', async () => {
   expect(refusal(browser)).toBeNull()
   const named = (call: string) => ({ missing: 'indexeddb', message: expect.stringContaining(`${call} needs`) })
-  await expect(storedCopies('room').names()).rejects.toMatchObject(named('export()'))
+  await expect(storedCopies('room').names(true)).rejects.toMatchObject(named('export()'))
   await expect(forgetRoom(checkJoin('room', {}))).rejects.toMatchObject(named('forget()'))
 })

@@ -26,7 +26,8 @@ export interface OpenDocument {
 
 /** The copies of documents that a browser has, open or not. Each call rejects with `StorageError`. */
 export interface DocumentCopies {
-  names(): Promise<readonly string[]>
+  /** `isExport`: rejects with `UnsupportedError` in a browser that might miss a document of an old release. */
+  names(isExport?: boolean): Promise<readonly string[]>
   read(name: string): Promise<Updates>
   add(name: string, updates: Updates): Promise<void>
   /** The copy was deleted on purpose, so its absence is no loss. */
@@ -93,7 +94,7 @@ export class PageDocuments {
   async export(isLocal: boolean): Promise<NamedValues> {
     const kept = (!isLocal && (await this.keepers.request())) || this.mailbox?.all() || []
     const copies = this.copies()
-    const stored = copies ? await copies.names() : [...this.imported.keys()]
+    const stored = copies ? await copies.names(true) : [...this.imported.keys()]
     const names = new Set([...stored, ...[...this.open, ...kept].map(({ name }) => name)])
     const read = async (name: string): Promise<Updates> => {
       const open = this.#named(name)

@@ -4,7 +4,7 @@ import { yjsPrefix } from '../../shared/life.js'
 import { storageFaultOf } from '../../shared/storage-fault.js'
 import { StorageError } from '../errors.js'
 import { requireDatabaseList } from '../platform.js'
-import { noteCreated, noteDeleted } from '../variables/created-databases.js'
+import { createdNames, noteCreated, noteDeleted } from '../variables/created-databases.js'
 import type { DocumentCopies } from './documents.js'
 
 /** `room` is the room's local name. */
@@ -12,10 +12,12 @@ export function storedCopies(room: string): DocumentCopies {
   const prefix = yjsPrefix(room)
   const databaseOf = (name: string) => prefix + JSON.stringify(name)
   return {
-    async names() {
-      requireDatabaseList('room.export()')
-      const databases = await indexedDB.databases().catch(refuse)
-      return databases.flatMap(({ name }) => (name?.startsWith(prefix) ? JSON.parse(name.slice(prefix.length)) : []))
+    async names(isExport) {
+      if (isExport) requireDatabaseList('room.export()')
+      // Firefox before 126 lists no databases.
+      const listed = indexedDB.databases?.().then((all) => all.map(({ name }) => name)) ?? createdNames(prefix)
+      const databases = await listed.catch(refuse)
+      return databases.flatMap((name) => (name?.startsWith(prefix) ? JSON.parse(name.slice(prefix.length)) : []))
     },
     async read(name) {
       return (await transact(databaseOf(name), 'readonly', (store) => store.getAll()).catch(refuse)).result

@@ -22,3 +22,13 @@ export function noteCreated(cause: string | null, database: string): void {
 export function noteDeleted(prefix: string): void {
   void useSpare('readwrite', (store) => store.delete(rangeOf(createdPrefix + prefix)))
 }
+
+/** The names of the marked databases with this prefix. Those of documents from before release 0.8.0 have no mark. */
+export async function createdNames(prefix: string): Promise<string[]> {
+  let keys!: IDBRequest<IDBValidKey[]>
+  const isRead = await useSpare('readonly', (store) => {
+    keys = store.getAllKeys(rangeOf(createdPrefix + prefix))
+  })
+  if (!isRead) throw new Error('the list of documents cannot be read')
+  return keys.result.map((key) => String(key).slice(createdPrefix.length)).filter((name) => !name.endsWith(':witness'))
+}

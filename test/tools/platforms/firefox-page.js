@@ -1,5 +1,6 @@
 // Two pages of different origins run this, and each posts what it has seen to `?report`.
-import { forget, join } from 'comity'
+import { createSecret, forget, join } from 'comity'
+import { hasUnsentWork, mailbox, observeSaving } from 'comity/mailbox'
 import { ComityProvider } from 'comity/yjs'
 import { Doc } from 'yjs'
 
@@ -47,6 +48,22 @@ async function workTogether() {
   Object.assign(seen, { furtherDials: dials, text: doc.getText().toString() })
 }
 
+async function saveInMailbox() {
+  step = 'saved'
+  const [signaling, secret] = [query.get('signaling'), await createSecret('boxed')]
+  const options = { defaults: '2027-02', secret, signaling, mailbox: mailbox(signaling), iceServers: [] }
+  const room = await join('boxed', options)
+  const { doc } = new ComityProvider(room, 'text', new Doc())
+  doc.getText().insert(0, 'x')
+  await room.store.set('note', 'sent')
+  await until(observeSaving(room), ({ state, error }) => {
+    if (error) throw error
+    return state === 'saved'
+  })
+  await room.leave()
+  seen.hasUnsentWork = await hasUnsentWork('boxed', { secret })
+}
+
 async function exportAndForget() {
   step = 'export and forget'
   const room = await join('alone')
@@ -63,6 +80,6 @@ async function giveUp() {
   throw new Error(`waits at: ${step}, after ${dials} dials`)
 }
 
-Promise.race([workTogether().then(exportAndForget), giveUp()])
+Promise.race([workTogether().then(saveInMailbox).then(exportAndForget), giveUp()])
   .catch((error) => (seen.error = describe(error)))
   .then(() => fetch(query.get('report'), { method: 'POST', mode: 'no-cors', body: JSON.stringify(seen) }))

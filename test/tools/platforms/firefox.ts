@@ -16,7 +16,7 @@ import { ours, type Project } from '../project.js'
 import type { Tool } from '../table.js'
 import { fromConda, Skipped } from './conda.js'
 
-const together = { furtherDials: 0, text: 'xx' }
+const together = { furtherDials: 0, text: 'xx', hasUnsentWork: false }
 const refusal = expect.stringMatching(/^UnsupportedError: .*indexedDB\.databases/)
 const withoutList = { ...together, export: refusal, forget: refusal, note: 'stored' }
 
@@ -51,7 +51,8 @@ async function runPages(project: Project, program: string): Promise<unknown[]> {
   })
   await once(collector.listen(0, '127.0.0.1'), 'listening')
   const { port } = collector.address() as AddressInfo
-  const signaling = await createSignalingServer({ port: 0, host: '127.0.0.1' })
+  const mailbox = { directory: join(project.folder, '.mailbox') }
+  const signaling = await createSignalingServer({ port: 0, host: '127.0.0.1', mailbox })
   const query = new URLSearchParams({ signaling: signaling.url, report: `http://127.0.0.1:${port}/report` })
   const urls = [await project.serve('dist'), await project.serve('dist')].map((url) => `${url}?${query}`)
   const child = spawn(program, ['--headless', '--no-remote', '--profile', writeProfile(project, port), ...urls], {
