@@ -6,7 +6,6 @@ import { localNameFor } from '../client/local-name.js'
 import { type Observable, ObservableValue } from '../client/observable.js'
 import type { Mailbox } from '../client/options.js'
 import type { MailboxParts } from '../client/page/mailbox.js'
-import { requireDatabaseList } from '../client/platform.js'
 import type { Room } from '../client/room.js'
 import { keysOf } from '../client/secret.js'
 import type { MailboxStorage } from '../shared/mailbox.js'
@@ -77,7 +76,6 @@ export async function hasUnsentWork(name: string, options?: UnsentWorkOptions): 
       'indexeddb',
       "hasUnsentWork() needs IndexedDB. In a test, install a page of 'comity/testing'",
     )
-  requireDatabaseList('hasUnsentWork()')
   return (await readUnsent(room, registryName, StorageError)) !== null
 }
 

@@ -29,11 +29,14 @@ export async function readUnsent(
   Fault: new (message: string) => Error,
 ): Promise<Unsent | null> {
   try {
-    const names = (await indexedDB.databases()).map(({ name = '' }) => name)
+    // Firefox before 126 lists no databases. There the registry tells of the room.
+    const names = (await indexedDB.databases?.())?.map(({ name = '' }) => name)
     const [logs, documents] = [variablesName(room).replace(/[^:]*$/, ''), yjsPrefix(room)]
-    const hasRoom = names.some((name) => isItemOf(logs, name) || name.startsWith(documents))
     const read = <T>(name: string, store: string, ask: Ask<T>): Promise<T | undefined> | undefined =>
-      names.includes(name) ? readIn(name, store, ask) : undefined
+      !names || names.includes(name) ? readIn(name, store, ask) : undefined
+    const hasRoom =
+      names?.some((name) => isItemOf(logs, name) || name.startsWith(documents)) ??
+      Boolean(await read(registry, 'rooms', (store) => store.count(room)))
     const keys = (await read(mailboxName(room), mailboxStore, (store) => store.getAllKeys())) ?? []
     // The record of `storage/identities.ts`.
     const merges = await read<Stored['merges']>(registry, 'rooms', (store) => store.get([room, 'merges']))
@@ -53,7 +56,7 @@ type Ask<T> = (store: IDBObjectStore) => IDBRequest<T>
 function readIn<T>(name: string, store: string, ask: Ask<T>): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     const opening = indexedDB.open(name)
-    // Another tab has deleted it meanwhile.
+    // It does not exist, or another tab has deleted it meanwhile.
     opening.onupgradeneeded = () => resolve(void opening.transaction?.abort())
     opening.onerror = () => reject(opening.error)
     opening.onsuccess = () => {

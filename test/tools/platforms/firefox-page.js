@@ -11,6 +11,7 @@ const patience = 80_000
 
 const query = new URLSearchParams(location.search)
 const seen = {}
+addEventListener('error', ({ message }) => (seen.uncaught = message))
 const describe = (error) => `${error.name}: ${error.message}`
 const outcomeOf = (call) => call.then(() => 'ok', describe)
 
@@ -52,6 +53,7 @@ async function saveInMailbox() {
   step = 'saved'
   const [signaling, secret] = [query.get('signaling'), await createSecret('boxed')]
   const options = { defaults: '2027-02', secret, signaling, mailbox: mailbox(signaling), iceServers: [] }
+  const before = await hasUnsentWork('boxed', { secret })
   const room = await join('boxed', options)
   const { doc } = new ComityProvider(room, 'text', new Doc())
   doc.getText().insert(0, 'x')
@@ -61,7 +63,7 @@ async function saveInMailbox() {
     return state === 'saved'
   })
   await room.leave()
-  seen.hasUnsentWork = await hasUnsentWork('boxed', { secret })
+  seen.hasUnsentWork = before || (await hasUnsentWork('boxed', { secret }))
 }
 
 async function exportAndForget() {
