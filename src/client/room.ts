@@ -213,9 +213,9 @@ export interface Room<P = DeclaredState, S = DeclaredPresence>
   /** All voters and learners, this peer included. */
   readonly members: Observable<readonly Member<P>[]>
   /**
-   * The writes that a merge could not carry into the room. They stay on this browser's disk, for
-   * all its tabs, until `dismiss`. Those of a keeper are listed too. If a page does not look at
-   * them, its console warns.
+   * The writes that a merge could not carry into the room, and the drafts of `useEdit`. They stay
+   * on this browser's disk, for all its tabs, until `dismiss`. Those of a keeper are listed too. If
+   * a page does not look at them, its console warns.
    */
   readonly unmerged: Loadable<readonly Unmerged[]>
   readonly locks: LockManager

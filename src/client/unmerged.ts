@@ -6,7 +6,7 @@ import type { Loadable } from './observable.js'
 import type { RoomConnection } from './page/connection/connection.js'
 import type { Scope } from './scope.js'
 
-/** A write that a merge has not carried into the room. */
+/** A write that a merge has not carried into the room, or a value that `useEdit` could not save. */
 export interface Unmerged {
   /** For `room.dismiss`. The same after a reload, and in other browsers that list this write. */
   readonly id: string
@@ -21,7 +21,7 @@ export interface Unmerged {
   /** What the key or counter had in the history that ended. Absent for a deletion. */
   readonly value?: Value
   /**
-   * - `changed`: the other history has set or deleted the key too.
+   * - `changed`: the other history has set or deleted the key too. For `useEdit`, another page has changed or locked it.
    * - `conditional`: the write relied on a state that may differ now, as a transaction or a counter does.
    * - `limit`: the store is full.
    * - `pending`: the write is carried, or gets another reason, as soon as its lock is free and the
@@ -115,15 +115,16 @@ export class PageUnmerged {
     return isCopyId(id) && !this.#givenUp.has(id)
   }
 
-  /** Writes that stay keep their objects. */
+  /** Writes that stay keep their objects. An entry of `useEdit` keeps its id, and gets a later dot with each value. */
   #update(records: readonly UnmergedRecord[]): void {
+    const indexes = new Map(this.#records.map(({ id, dots }) => [id, dots[0][1]]))
     this.#records = records
     const before = new Map(this.#list?.map((item) => [item.id, item]))
-    const list = records.flatMap(({ id, kind, key, value, reason }): Unmerged[] => {
+    const list = records.flatMap(({ id, kind, key, value, reason, dots }): Unmerged[] => {
       const known = before.get(id)
       if (reason === 'dismissed') return []
       if (isCopyId(id)) reason = this.#givenUp.has(id) ? 'changed' : 'pending'
-      if (known?.reason === reason) return [known]
+      if (known?.reason === reason && indexes.get(id) === dots[0][1]) return [known]
       const resized = id.startsWith('semaphore:') && { semaphore: key.slice('semaphore/'.length) }
       return [{ id, kind, key, ...resized, ...(value && { value: decodeValue(value) }), reason }]
     })
@@ -131,7 +132,7 @@ export class PageUnmerged {
     const news = list.filter((item) => before.get(item.id) !== item)
     if (news.length === 0 && list.length === this.#list?.length) return
     this.#list = list
-    if (news.some(({ id }) => !this.awaitsReducer(id))) this.#warnLater()
+    if (news.some(({ id, reason }) => before.get(id)?.reason !== reason && !this.awaitsReducer(id))) this.#warnLater()
     this.#tell()
   }
 

@@ -15,7 +15,7 @@ import type { ImportPlan, NamedValues } from './backup.js'
 import type { ChannelNews, ChannelNotice } from './channels.js'
 import type { InspectionValue, InspectionWatch } from './inspection.js'
 import type { MailAnswers, MailCall } from './mail.js'
-import type { Merges } from './merges.js'
+import type { Merges, UnmergedRecord } from './merges.js'
 import type {
   ChangesRecord,
   EntryRecord,
@@ -85,8 +85,8 @@ export type Call =
   | { readonly type: 'role' }
   /** Begins a new history with the peers that are left (N3). Answered when these have a quorum. */
   | { readonly type: 'recover'; readonly founds?: Founding }
-  /** Removes unmerged writes (N5). The tab answers it, since they belong to the browser. */
-  | { readonly type: 'dismiss'; readonly ids: readonly string[] }
+  /** Removes unmerged writes, and lists `record` in their place (N5). The tab answers it, since they belong to the browser. */
+  | { readonly type: 'dismiss'; readonly ids: readonly string[]; readonly record?: UnmergedRecord }
   | {
       readonly type: 'export'
       readonly consistency: 'linearizable' | 'local'

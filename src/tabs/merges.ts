@@ -67,10 +67,12 @@ export class BrowserMerges implements MergeRecords {
     })).catch(() => {})
   }
 
-  dismiss(ids: readonly string[]): Promise<void> {
+  /** `added` is listed in the same transaction, in place of a record with its id. */
+  dismiss(ids: readonly string[], added?: UnmergedRecord): Promise<void> {
     const chosen = new Set(ids)
     return this.update(({ ended, unmerged }) => {
-      const all = unmerged.map((record): UnmergedRecord => {
+      const listed = added ? [...without(unmerged, [added]), added] : unmerged
+      const all = listed.map((record): UnmergedRecord => {
         return chosen.has(record.id) ? { ...record, value: null, reason: 'dismissed' } : record
       })
       const dismissed = all.filter(({ reason }) => reason === 'dismissed').slice(-dismissedMax)

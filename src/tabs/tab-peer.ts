@@ -157,7 +157,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
 
   call<T extends CallType>(call: Extract<Call, { type: T }>): Promise<Reply<Answers[T]>> {
     const asked: Call = call
-    if (asked.type === 'dismiss' && this.#host) return this.#dismiss(asked.ids) as Promise<Reply<Answers[T]>>
+    if (asked.type === 'dismiss' && this.#host) return this.#dismiss(asked) as Promise<Reply<Answers[T]>>
     return new Promise((resolve) => {
       if (this.#host) this.#host.call<T>(call, resolve)
       else if (!this.#hasSuccessor)
@@ -218,9 +218,9 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       this.#merges?.update(({ isNewcomer = true }) => ({ isNewcomer: isNewcomer && isNew })).catch(() => {})
   }
 
-  #dismiss(ids: readonly string[]): Promise<Reply<null>> {
+  #dismiss({ ids, record }: Extract<Call, { type: 'dismiss' }>): Promise<Reply<null>> {
     return answered(async () => {
-      await this.#merges?.dismiss(ids)
+      await this.#merges?.dismiss(ids, record)
       return null
     }, 'the unmerged writes could not be changed')
   }
