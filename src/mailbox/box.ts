@@ -2,6 +2,7 @@
 import type { MailboxGround } from '../client/page/mailbox.js'
 import type { Clock } from '../shared/instant.js'
 import { replacesMax } from '../shared/mailbox.js'
+import { closedMark } from '../shared/stamp.js'
 import { bytesOf, sum } from './change.js'
 import { MailboxError } from './error.js'
 import { chainIn, needsMax, planChange, type Setting, worthKeeping } from './layers.js'
@@ -110,7 +111,7 @@ export class Box {
 
   /** The first one leads: it has the highest generation, and of equal ones it has arrived first (X7). */
   get ranked(): Copy[] {
-    return this.sound.concat(this.lost ?? []).sort(latestFirst)
+    return byRank(this.sound.concat(this.lost ?? []))
   }
 
   /** Whether another copy of the last state would make the box smaller, or rid it of deleted content. */
@@ -243,7 +244,7 @@ export class Box {
 
   /** Only a `put` removes anything, so the leading copy is stored once more. Call it after a read. */
   async removeNote(browser: string): Promise<void> {
-    const [leading] = this.sound.sort(latestFirst)
+    const [leading] = byRank(this.sound)
     const [copy, notes] = [leading && this.#opened.get(leading.id), this.notes.endedBy(browser)]
     if (copy && notes.length > 0) await this.#store(copy, notes)
   }
@@ -335,7 +336,7 @@ export class Box {
     this.#litter = listing.judge(this.#ground.listsAtOnce ? null : arrived)
     for (const id of arrived.keys()) if (!listing.all.has(id)) this.#opened.delete(id)
     const isKept = !before || listing.readable.has(before.id) || listing.generation > before.content.generation
-    const latest = this.sound.sort(latestFirst).find(({ id }) => listing.stands(id))
+    const latest = byRank(this.sound).find(({ id }) => listing.stands(id))
     if (!isKept) this.lost = before
     else if (latest) this.#remember(latest)
     // A member has that base in its cache, and would never notice. The next visit reports it if this `put` fails.
@@ -365,7 +366,7 @@ export class Box {
     const listing = new Listing(all)
     this.hasChanges ||= listing.hasChanges
     this.#inCache = [...all.keys()].sort().join()
-    this.#last = [...listing.readable.values()].sort(latestFirst).find(({ id }) => listing.stands(id))
+    this.#last = byRank([...listing.readable.values()]).find(({ id }) => listing.stands(id))
   }
 
   /** `inTurn`: a server has memory for two large downloads, and refuses more at once. */
@@ -395,8 +396,12 @@ export class Box {
   }
 }
 
-function latestFirst(one: Copy, other: Copy): number {
-  return other.content.generation - one.content.generation
+/** A page of 0.12.0 counts on from a copy whose letter it cannot read. Its own copy ranks below that one (X7). */
+function byRank(copies: Copy[]): Copy[] {
+  const closed = copies.flatMap(({ content }) => (content.stamp.endsWith(closedMark) ? content.generation : []))
+  const top = closed.length > 0 ? Math.max(...closed) : Number.POSITIVE_INFINITY
+  const rankOf = ({ content: { generation } }: Copy): number => (generation > top ? top - 0.5 : generation)
+  return copies.sort((one, other) => rankOf(other) - rankOf(one))
 }
 
 function isWholeCopy(sealed: Opened['sealed']): boolean {

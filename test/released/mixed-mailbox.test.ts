@@ -313,6 +313,34 @@ describe.runIf(isInHistory('0.12.0'))("[F5][S19] a page of 0.12.0 at today's bar
     const { values } = await done(ben.barrier('match', lasting).wait({ value: 'paper' }))
     expect([...values.values()]).toEqual(['rock', 'paper'])
   })
+
+  it('[X7] never leads a box with the option, also if it has the room on its disk', async () => {
+    const { older, open, world, done, until } = await table('cached')
+    const visit = async <T>(code: Code, user: string, work: (room: Room) => Promise<T>): Promise<T> => {
+      const page = await open(code, user)
+      const room = await done(page.joined)
+      const result = await work(room)
+      await world.run(10_000)
+      page.thread.die()
+      return result
+    }
+    const book = (room: Room) => done(room.store.compareAndSet('seat', { revision: 0 }, room.user))
+    await visit(older, 'ben', (room) => done(room.store.set('first', 1)))
+    await visit(present, 'ann', async (room) => {
+      const match = room.barrier('match', lasting)
+      match.wait({ value: 'rock' }).catch(() => {})
+      await until(() => match.observe().current.parties.length > 0)
+      expect(await book(room)).toBe(true)
+    })
+    await visit(older, 'ben', (room) => book(room).then(() => done(room.store.set('more', 1))))
+    for (const user of ['ann', 'cat'])
+      await visit(present, user, async (room) => {
+        await world.run(10_000)
+        const entries = await done(Promise.all(['seat', 'more'].map((key) => room.store.get(key))))
+        expect(entries.map((entry) => entry?.value)).toEqual(['ann', 1])
+        expect(room.unmerged.current).toMatchObject(user === 'ann' ? [{ key: 'seat', value: 'ben' }] : [])
+      })
+  })
 })
 
 it.runIf(isInHistory('0.10.0'))('[X4] a follower sends the copy of a room whose leader runs 0.10.0', async () => {

@@ -5,6 +5,7 @@
 import type { MailAnswers, MailCall } from '../../contract/mail.js'
 import type { Tie, UnmergedRecord } from '../../contract/merges.js'
 import type { Reply } from '../../contract/messages.js'
+import { lastingSince } from '../../machine/barrier/limits.js'
 import { decodeInstruction, encodeInstruction } from '../../machine/instruction.js'
 import { decodeMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
 import { isHolding } from '../../machine/session/view.js'
@@ -20,6 +21,7 @@ import { emptyReplica, hasSeen } from '../../replica/replica.js'
 import { decode, encode } from '../../shared/codec.js'
 import { isKeeperId } from '../../shared/keeper.js'
 import { isCopyId } from '../../shared/reducer-copy.js'
+import { closedMark } from '../../shared/stamp.js'
 import type { Lineage } from '../../storage/storage.js'
 import { savedStateOf } from '../carry/ended-store.js'
 import { Judge } from '../carry/judge.js'
@@ -408,6 +410,7 @@ export class Mail {
         this.#worked.index,
         delta.print,
         games.map(({ id }) => id).sort(),
+        ...(machine.version < lastingSince ? [] : [closedMark]),
       ].join(),
       covered: [...this.#taken].flatMap(([id, taken]) => (this.#isCovered(id, taken) ? id : [])),
       isWhole,
