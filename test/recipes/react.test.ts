@@ -138,6 +138,29 @@ it('the agenda shows an offline click as pending, and counts it when the page is
   for (const { until } of [mine, theirs]) await until(/item 2$/)
 })
 
+it.each([
+  ['Keep', 'mine'],
+  ['Discard', 'theirs'],
+])('the agenda offers an offline text that has collided, and %s ends the conflict', async (choice, title) => {
+  const phone = await network.page('phone').join(starterRoom.name, guideOptions)
+  const { element, until } = renderIn(phone, React.createElement(await component('Agenda')))
+  const field = () => element.querySelector('input')
+  await eventually(() => expect(field()?.readOnly).toBe(false))
+  network.goOffline('phone')
+  await network.advance(4_000)
+  type(field(), 'mine')
+  await network.advance(2_000)
+  field()?.dispatchEvent(new window.Event('focusout', { bubbles: true }))
+  await other.store.set('title', 'theirs')
+  network.goOnline('phone')
+  await network.advance(8_000)
+  await until(/item 1Not saved: mineKeepDiscard$/)
+  const buttons = [...element.querySelectorAll('button')]
+  buttons.find(({ textContent }) => textContent === choice)?.click()
+  await until(/item 1$/)
+  expect((await other.store.get('title'))?.value).toBe(title)
+})
+
 it("a guest's board follows the title, and says when it is not live or has ended", async () => {
   const room = await network.page().join('board', { secret: await comity.createSecret('board') })
   const serve = () => {
