@@ -18,6 +18,7 @@ export function writeCopies(dist: string): void {
   copy(dist, ['client/page/unsent-work.js'], unsent)
   // The network chunk has these too.
   copy(dist, ['network/signal-seal.js'], ['network/limits.js'])
+  copy(dist, ['mailbox/company.js', 'mailbox/seal.js'], ['shared/shape.js'], 'mailbox')
   copy(dist, transport, [
     'shared/shape.js',
     'signaling/bucket.js',
@@ -26,16 +27,13 @@ export function writeCopies(dist: string): void {
   ])
 }
 
-/** Writes `NAME.copy.js` beside each of the modules, and lets the importers and the copies import those. */
-function copy(dist: string, importers: readonly string[], modules: readonly string[]): void {
+/** Writes `NAME.SUFFIX.js` beside each of the modules, and lets the importers and the copies import those. */
+function copy(dist: string, importers: readonly string[], modules: readonly string[], suffix = 'copy'): void {
+  const copyOf = (path: string): string => path.replace(/\.js$/, `.${suffix}.js`)
   for (const file of [...importers, ...modules]) {
     const text = readFileSync(join(dist, file), 'utf8').replace(/(?<=from ')\.[^']+/g, (path) =>
       modules.includes(posix.join(posix.dirname(file), path)) ? copyOf(path) : path,
     )
     writeFileSync(join(dist, modules.includes(file) ? copyOf(file) : file), text)
   }
-}
-
-function copyOf(path: string): string {
-  return path.replace(/\.js$/, '.copy.js')
 }

@@ -214,7 +214,7 @@ export const layers: readonly Layer[] = [
       ...[entryPeer, ...pageSignaling, 'shared/**', 'bridge/chunk.ts'],
     ],
     mayTypes: ['client/**', 'contract/**', 'replica/batch.ts'],
-    packages: ['valibot', '@noble/hashes', 'fflate'],
+    packages: ['@noble/hashes', 'fflate'],
   },
   {
     name: 'guests',

@@ -1,9 +1,9 @@
 /** Of the pages that are online together, one sends the copies. The others ask it to confirm their work (X4). */
-import * as v from 'valibot'
 import type { MailboxParts } from '../client/page/mailbox.js'
 import type { MailMark } from '../contract/mail.js'
+import { boolean, fitting, list, number, object, optional, text } from '../shared/shape.js'
 import { encodeValue } from '../shared/value.js'
-import { changedSchema, type Difference } from './seal.js'
+import { changedShape, type Difference } from './seal.js'
 
 const channel = 'comity/mailbox/1'
 /** Stands in `documents` for those that are passed. No document has this name, so a page of 0.11.0 refuses the ask. */
@@ -36,20 +36,20 @@ export interface Answer {
   readonly hasGap?: boolean | undefined
 }
 
-const texts = v.array(v.string())
-const askSchema = v.object({
-  page: v.number(),
-  work: v.number(),
-  mark: v.object({ history: v.string(), index: v.number(), tips: texts }),
+const texts = list(text())
+const askShape = object({
+  page: number(),
+  work: number(),
+  mark: object({ history: text(), index: number(), tips: texts }),
   documents: texts,
-  isUrgent: v.boolean(),
-  passed: v.optional(v.object({ after: v.number(), names: texts, documents: changedSchema })),
+  isUrgent: boolean,
+  passed: optional(object({ after: number(), names: texts, documents: changedShape })),
 })
-const answerSchema = v.object({
-  page: v.number(),
-  work: v.number(),
-  isSaved: v.boolean(),
-  hasGap: v.optional(v.boolean()),
+const answerShape = object({
+  page: number(),
+  work: number(),
+  isSaved: boolean,
+  hasGap: optional(boolean),
 })
 
 export interface CompanyEvents {
@@ -71,8 +71,10 @@ export class Company {
     channels.use()
     channels.watchers.add((name) => name === channel && events.changed())
     channels.listen(channel, (message, from) => {
-      if (v.is(askSchema, message)) events.asked(from, message)
-      else if (v.is(answerSchema, message) && message.page === this.page) events.answered(message)
+      const answer = fitting(answerShape, message)
+      // The message itself, since its mark has fields that the shape does not name.
+      if (fitting(askShape, message)) events.asked(from, message as unknown as Ask)
+      else if (answer?.page === this.page) events.answered(answer)
     })
   }
 

@@ -3,8 +3,20 @@
  * The browser does the heavy steps itself, off the page's thread or in slices.
  */
 import { bytesToHex, concatBytes } from '@noble/hashes/utils.js'
-import * as v from 'valibot'
 import { decode, encode } from '../shared/codec.js'
+import {
+  fitting,
+  integer,
+  list,
+  nullable,
+  number,
+  object,
+  optional,
+  pair,
+  type Shape,
+  text,
+  where,
+} from '../shared/shape.js'
 import type { Piece } from './difference.js'
 import { compression, nextTask } from './zlib.js'
 
@@ -72,34 +84,30 @@ export interface BoxKeys {
   readonly key: CryptoKey
 }
 
-const bytesSchema = v.custom<Uint8Array>(ArrayBuffer.isView)
-const idsSchema = v.array(v.string())
-const countSchema = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
-const piecesSchema = v.array(v.union([bytesSchema, v.tuple([countSchema, countSchema])]))
+const bytesShape = where<Uint8Array>(ArrayBuffer.isView)
+const idsShape = list(text())
+const rangeShape = pair(integer(), integer())
+const piecesShape = list<Piece>((piece) => (Array.isArray(piece) ? rangeShape(piece) : bytesShape(piece)))
 /** That of `Difference.documents`. */
-export const changedSchema: v.GenericSchema<Difference['documents']> = v.array(
-  v.tuple([v.string(), v.array(piecesSchema)]),
-)
-const contentSchema = v.object({
-  generation: v.pipe(v.number(), v.safeInteger()),
-  stamp: v.string(),
-  letter: bytesSchema,
-  documents: v.array(v.tuple([v.string(), v.array(bytesSchema)])),
-  note: v.optional(v.object({ browser: v.string(), at: v.number(), torn: v.optional(idsSchema) })),
+export const changedShape: Shape<Difference['documents']> = list(pair(text(), list(piecesShape)))
+const contentShape = object({
+  generation: where<number>(Number.isSafeInteger),
+  stamp: text(),
+  letter: bytesShape,
+  documents: list(pair(text(), list(bytesShape))),
+  note: optional(object({ browser: text(), at: number(), torn: optional(idsShape) })),
 })
-const changeSchema = v.union([
-  v.object({
-    generation: countSchema,
-    stamp: v.string(),
-    letter: piecesSchema,
-    documents: changedSchema,
-    base: v.nullable(v.string()),
-    ends: idsSchema,
-    parts: idsSchema,
-    at: v.number(),
-  }),
-  v.object({ part: bytesSchema, browser: v.string(), ends: idsSchema, at: v.number() }),
-])
+const changeShape = object({
+  generation: integer(),
+  stamp: text(),
+  letter: piecesShape,
+  documents: changedShape,
+  base: nullable(text()),
+  ends: idsShape,
+  parts: idsShape,
+  at: number(),
+})
+const partShape = object({ part: bytesShape, browser: text(), ends: idsShape, at: number() })
 
 /** `linkKey` is that of a private room, which no guest has. An open room derives its keys from its name alone. */
 export async function keysOf(room: string, linkKey: Uint8Array = new Uint8Array(32)): Promise<BoxKeys> {
@@ -135,7 +143,9 @@ export async function unseal(bytes: Uint8Array, key: CryptoKey): Promise<Sealed 
     // The seal covers the version, so only a member can claim a later one.
     if ((bytes[0] ?? 0) > copyVersion) return 'newer'
     const plain = await unpack(new Uint8Array(packed), contentBytesMax)
-    return plain ? v.parse(bytes[0] === 2 ? changeSchema : contentSchema, decode(plain, itemsMax)) : 'too-large'
+    if (!plain) return 'too-large'
+    const read = decode(plain, itemsMax)
+    return bytes[0] === 2 ? (fitting(changeShape, read) ?? partShape(read)) : contentShape(read)
   } catch {
     return 'damaged'
   }

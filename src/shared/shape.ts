@@ -65,6 +65,14 @@ export function list<T>(item: Shape<T>, max: number = Number.POSITIVE_INFINITY):
   }
 }
 
+/** An array with these two items at its start. */
+export function pair<A, B>(first: Shape<A>, second: Shape<B>): Shape<[A, B]> {
+  return (value) => {
+    if (!Array.isArray(value)) throw new Mismatch()
+    return [field(value, '0', first), field(value, '1', second)]
+  }
+}
+
 export function object<F extends Fields>(fields: F): Shape<ObjectOf<F>> {
   return (value) => {
     const entries = Object.entries(fields).map(([key, shape]) => [key, field(value, key, shape)])
