@@ -1,10 +1,19 @@
 /** The call that a person makes for each kind of work. */
 import type { Doc } from 'yjs'
-import { ComityError, ConflictError, editKey, type Lock, type Room } from '../../../src/index.js'
+import {
+  ComityError,
+  ConflictError,
+  editKey,
+  type Lock,
+  type Revised,
+  type Room,
+  type Value,
+} from '../../../src/index.js'
 import type { Replicated } from '../../../src/reducer/index.js'
 import type { Prng } from '../../../src/simulation/doubles/prng.js'
+import type { Comparisons } from './comparisons.js'
 import { roundIn, turnOptions } from './votes.js'
-import { type Kind, type Work, wordOf } from './work.js'
+import { isWin, type Kind, type Work, wordOf } from './work.js'
 
 /** What a page has open. */
 export interface App {
@@ -15,6 +24,11 @@ export interface App {
   readonly works: readonly Work[]
   /** The lock under which this call is made. */
   readonly fence: Lock | undefined
+  /** The result of the page's last `set` of the shared key, until a comparison takes it. */
+  readonly memory: { written?: Revised<Value> | undefined }
+  readonly comparisons: Comparisons
+  /** Tells the judge that the library has this write now. */
+  typed(work: Work): void
   shows(work: Work): boolean
   /** Lets the judge read this lock's state. */
   holds(lock: Lock): void
@@ -23,6 +37,8 @@ export interface App {
 }
 
 export const documents = ['plan', 'diary'] as const
+/** The key that all people set and compare. */
+export const sharedKey = 'title'
 
 /** Sets the work's `key` and `number`. Resolves with false if the seat, slot or lock was taken, or nothing was to do. */
 type Call = (app: App, work: Work) => Promise<boolean>
@@ -30,7 +46,26 @@ type Call = (app: App, work: Work) => Promise<boolean>
 export const calls: Readonly<Record<Kind, Call>> = {
   note: (app, work) => set(app, work, `note/${work.id}`),
   own: (app, work) => set(app, work, `own/${work.browser}`),
-  shared: (app, work) => set(app, work, 'title'),
+
+  async shared({ room, memory, typed }, work) {
+    work.key = sharedKey
+    typed(work)
+    memory.written = { value: work.id, revision: await room.store.set(work.key, work.id) }
+    return true
+  },
+
+  async swap({ room: { store }, memory, comparisons, prng }, work) {
+    const [key, value, { written }] = [sharedKey, work.id, memory]
+    memory.written = undefined
+    work.key = key
+    const { revision = 0, value: expected } = written ?? (await store.get(key)) ?? {}
+    work.expected = expected
+    const transact = () => store.transact({ compare: [{ key, revision }], then: [{ set: key, value }] })
+    if (prng.chance(0.7) ? await store.compareAndSet(key, { revision }, value) : (await transact()).succeeded)
+      return true
+    comparisons.failed(work, (await store.get(key))?.value)
+    return false
+  },
 
   async fenced({ room, fence }, work) {
     work.key = `desk/${work.id}`
@@ -38,37 +73,42 @@ export const calls: Readonly<Record<Kind, Call>> = {
     return true
   },
 
-  async deletion({ room, works, shows, prng }, work) {
+  async deletion({ room, works, shows, prng, typed }, work) {
     const [note] = prng.shuffled(works.filter((one) => one.kind === 'note' && !one.isDeleted && shows(one)))
     if (!note) return false
     note.isDeleted = true
     work.key = note.key
+    typed(work)
     return room.store.delete(note.key)
   },
 
-  async list({ room }, work) {
+  async list({ room, typed }, work) {
     work.key = 'list'
+    typed(work)
     await room.store.update<string>(work.key, (list = '') => list + wordOf(work.id))
     return true
   },
 
-  async edit({ room }, work) {
+  async edit({ room, typed }, work) {
     work.key = 'minutes'
     const edit = editKey<string>(room.store, work.key, { resume: true })
+    typed(work)
     edit.update((minutes = '') => minutes + wordOf(work.id))
     if (await edit.finish()) return true
     if (edit.state === 'lost') throw new ComityError('conflict', 'the edit is lost')
     return false
   },
 
-  async variable({ room, person }, work) {
+  async variable({ room, person, typed }, work) {
     work.key = `mood/${person}`
+    typed(work)
     await room.variable(work.key).set(work.id)
     return true
   },
 
-  async move({ game }, work) {
+  async move({ game, typed }, work) {
     work.key = 'game'
+    typed(work)
     await game().dispatch(work.id)
     return true
   },
@@ -130,8 +170,9 @@ export const calls: Readonly<Record<Kind, Call>> = {
   },
 }
 
-async function set({ room }: App, work: Work, key: string): Promise<boolean> {
+async function set({ room, typed }: App, work: Work, key: string): Promise<boolean> {
   work.key = key
+  if (!isWin(work)) typed(work)
   await room.store.set(key, work.id)
   return true
 }

@@ -102,6 +102,7 @@ function resultOf({ judge, story, figures, world }: Town, command: string): DayR
   const { verdicts, works, doubleWins } = judge
   const stories = verdicts.map((verdict) => `${story.of(verdict)}\nreplay: ${command}`)
   const overlaps = [...judge.leases.overlaps.values()]
+  const swaps = works.filter(({ kind, doneAt }) => kind === 'swap' && doneAt !== undefined).length
   const breaking = (...rules: Rule[]): number =>
     new Set(rules.flatMap((rule) => [...(judge.cases.get(rule) ?? [])])).size
   return {
@@ -120,6 +121,8 @@ function resultOf({ judge, story, figures, world }: Town, command: string): DayR
       lostSaved: breaking('undone', 'listed', 'missing'),
       lostLocal: breaking('lost-local'),
       listed: works.filter(({ isListed }) => isListed).length,
+      comparisons: judge.comparisons.failures + swaps,
+      swaps,
       doubleHolds: overlaps.length,
       doubleHoldsInPrice: overlaps.filter(({ isPriced }) => isPriced).length,
       longestDoubleHold: Math.max(0, ...overlaps.map(({ from, until }) => until - from)),

@@ -21,6 +21,12 @@ export interface Figures {
   /** Gaps in a line and blocked pages, and those of them that may cost nothing. */
   readonly gaps: number
   readonly gapsInTime: number
+  /** Logouts with `ifSaved`, and those of them that `forget` has refused. */
+  readonly logouts: number
+  readonly refusedLogouts: number
+  /** Comparisons with a revision that have got an answer, and those of them that have written. */
+  readonly comparisons: number
+  readonly swaps: number
   /** By rule, how often it was broken. */
   readonly convictions: Readonly<Record<string, number>>
   /** The time that all calls have waited while their page was online, ms. */
@@ -49,6 +55,8 @@ export class CallFigures {
   readonly counts = {
     gaps: 0,
     gapsInTime: 0,
+    logouts: 0,
+    refusedLogouts: 0,
     waited: 0,
     noticedWaits: 0,
     longWaits: 0,
@@ -76,6 +84,11 @@ export class CallFigures {
   gapBegan(isInTime: boolean): void {
     this.counts.gaps += 1
     if (isInTime) this.counts.gapsInTime += 1
+  }
+
+  loggedOut(isDeleted: boolean): void {
+    this.counts.logouts += 1
+    if (!isDeleted) this.counts.refusedLogouts += 1
   }
 
   rejected(cause: string, isInTime: boolean): void {
@@ -106,6 +119,7 @@ export function describeFigures(all: readonly Figures[]): string {
     `double wins: ${sum((one) => one.doubleWinsOfSaved)} of saved work, ${sum((one) => one.doubleWinsOfUnsaved)} of unsaved work`,
     `two holders: ${sum((one) => one.doubleHolds)} times, ${sum((one) => one.doubleHoldsInPrice)} of them within the price; the longest: ${(Math.max(...all.map((one) => one.longestDoubleHold)) / 1_000).toFixed(1)} s`,
     `lost writes: ${sum((one) => one.lostSaved)} saved, ${sum((one) => one.lostLocal)} local; listed by a merge: ${sum((one) => one.listed)}`,
+    `logouts: ${sum((one) => one.logouts)}, of which ${sum((one) => one.refusedLogouts)} were refused; comparisons with a revision: ${sum((one) => one.comparisons)}, of which ${sum((one) => one.swaps)} wrote`,
     `rejected calls: ${counted((one) => one.rejected)}`,
     `of those after a gap in time: ${counted((one) => one.rejectedInTime)}`,
     `convictions: ${counted((one) => one.convictions)}`,

@@ -3,10 +3,11 @@ import { expect, it } from 'vitest'
 import { isThorough } from '../../thorough.js'
 import { type DayOptions, runDay } from './day.js'
 
-/** The days of a couple for each date. One takes about 4.5 s of CPU time with gaps and 3 s without, so all fit into two minutes. */
-const daysInCi = 16
-/** `npm run test:all` runs so many with `'2027-02'`. */
-const daysIfThorough = 100
+/** The days of a couple for each date. One takes about 3 s of CPU time on Node 24, so all fit into a minute. */
+const daysInCi = { first: 6, second: 12 } as const
+/** `npm run test:all` runs so many. */
+const daysIfThorough = { first: 16, second: 100 } as const
+const count = isThorough ? daysIfThorough : daysInCi
 /** The number of files `days-N.test.ts`. Vitest gives each file to one worker. */
 const parts = 3
 
@@ -16,8 +17,8 @@ const second: DayOptions = { defaults: '2027-02', party: 2, drafts: true }
 const seedsOf = (length: number): number[] => Array.from({ length }, (_, i) => 1001 + i)
 
 const days: readonly (DayOptions & { readonly seed: number })[] = [
-  ...seedsOf(daysInCi).map((seed) => ({ ...first, seed })),
-  ...seedsOf(isThorough ? daysIfThorough : daysInCi).map((seed) => ({ ...second, seed })),
+  ...seedsOf(count.first).map((seed) => ({ ...first, seed })),
+  ...seedsOf(count.second).map((seed) => ({ ...second, seed })),
   { ...second, party: 5, seed: 2001 },
 ]
 

@@ -68,8 +68,9 @@ describe('[X7] the judge', () => {
 
   it('lets a later value replace a saved one, and no earlier value', () => {
     const { open, show, call, rules, ann } = court()
-    const [first, second, third] = [1, 2, 3].map(() => call(ann, 'shared', 'title')) as [Work, Work, Work]
+    const [first, second] = [1, 2].map(() => call(ann, 'shared', 'title')) as [Work, Work]
     show(ann, 'saved', storeOf(second))
+    const third = call(open('Dot'), 'shared', 'title')
     show(open('Bea'), 'saved', storeOf(third))
     expect(rules()).toEqual([])
     show(open('Cat'), 'saved', storeOf(first))
@@ -96,7 +97,7 @@ describe('[X7] the judge', () => {
     const his = call(open('Ben'), 'shared', 'title')
     show(ann, 'local', storeOf(call(ann, 'shared', 'title')))
     const later = call(ann, 'shared', 'title')
-    show(open('Ann'), 'saved', { ...storeOf(his), ...(isListed && listOf(later)) })
+    show(open('Ann'), 'local', { ...storeOf(his), ...(isListed && listOf(later)) })
     expect(rules()).toEqual(expected)
   })
 
@@ -171,20 +172,93 @@ describe('[X7] the judge', () => {
   })
 })
 
-describe('[S19] the judge of lasting votes', () => {
-  const missed = new Error('phase 1 of the barrier "turn" went on without this arrival')
-  const viewAfter = (value?: string) =>
-    ({ phase: value ? 2 : 1, last: value ? { seed: 7, values: new Map([['Ann', value]]) } : null }) as never
+describe('[X8] the judge takes `saved` for all that was typed', () => {
+  it.each([
+    ['is listed', 'changed', ['listed', 'missing']],
+    ['is pending', 'pending', ['missing']],
+    ['is gone', undefined, ['missing']],
+  ] as const)('also for a write that %s', (_, reason, expected) => {
+    const { show, call, rules, ann } = court()
+    const { key, id } = call(ann, 'shared', 'title')
+    const screen = { ...storeOf(), unmerged: reason ? [{ kind: 'key', key, value: id, reason } as const] : [] }
+    show(ann, 'local', screen)
+    expect(rules()).toEqual([])
+    show(ann, 'saved', screen)
+    expect(rules()).toEqual(expected)
+  })
+
+  it('but not for a dismissed write, or for the value that it has replaced', () => {
+    const { judge, show, call, rules, ann } = court()
+    call(ann, 'shared', 'title')
+    judge.dismissed(listOf(call(ann, 'shared', 'title')))
+    show(ann, 'saved', storeOf())
+    expect(rules()).toEqual([])
+    call(ann, 'shared', 'title')
+    show(ann, 'saved', storeOf())
+    expect(rules()).toEqual(['missing'])
+  })
 
   it.each([
-    ['a round that has gone on without it', missed, 'other', []],
-    ['a round that has counted it', missed, 'Ann0', ['vote-rejected']],
+    ['is open', 'note', 'saving', false, ['missing']],
+    ['has ended under `local`', 'note', 'local', true, ['missing']],
+    ['has ended under `saving`', 'note', 'saving', true, []],
+    ['has ended with a stored move', 'move', 'saving', true, ['missing']],
+  ] as const)('in another page of that browser, if the first one %s', (_, kind, saving, hasEnded, expected) => {
+    const { judge, open, show, rules, ann } = court()
+    const work: Work = { id: 'Ann0', kind, browser: 'Ann', begunAt: 1, key: kind }
+    judge.works.push(work)
+    judge.typed(ann, work)
+    show(ann, saving, {})
+    ann.hasEnded = hasEnded
+    show(open('Ann'), 'saved', {})
+    show(open('Bea'), 'saved', { ...storeOf(), moves: [] })
+    expect(rules()).toEqual(expected)
+  })
+
+  it.each([
+    [true, ['missing']],
+    [false, []],
+  ])('and so a logout with ifSaved (%s)', (logsOut, expected) => {
+    const { judge, open, show, call, rules, wait, ann } = court()
+    const screen = listOf(call(ann, 'shared', 'title'))
+    show(ann, 'local', screen)
+    if (logsOut) judge.loggedOut(ann, screen)
+    wait(1)
+    show(open('Bea'), 'saved', storeOf())
+    expect(rules()).toEqual(expected)
+  })
+})
+
+describe('[X10] the judge of comparisons', () => {
+  it.each([
+    ['replaces', 'hers', []],
+    ['replaces', 'his', ['miscompared']],
+    ['fails at', 'his', []],
+    ['fails at', 'hers', ['miscompared']],
+  ])('judges one with the revision of her value that %s %s', (outcome, value, expected) => {
+    const { judge, call, rules, ann } = court(true)
+    const work = Object.assign(call(ann, 'swap', 'title'), { expected: 'hers' })
+    if (outcome === 'replaces') judge.comparisons.replaced(value, work.id)
+    else judge.comparisons.failed(work, value)
+    if (outcome === 'replaces') judge.comparisons.replaced('the value before a merge', work.id)
+    expect(rules()).toEqual(expected)
+  })
+})
+
+describe('[S19] the judge of lasting votes', () => {
+  const missed = new Error('phase 1 of the barrier "turn" went on without this arrival')
+  const viewAfter = (user?: string) =>
+    ({ phase: user ? 2 : 1, last: user ? { phase: 1, seed: 7, values: new Map([[user, 'a vote']]) } : null }) as never
+
+  it.each([
+    ['a round that has gone on without it', missed, 'Bea', []],
+    ['a round that has counted its user', missed, 'Ann', ['vote-rejected']],
     ['a round that is open', missed, undefined, ['vote-rejected']],
-    ['a merge, without a reason', new Error('the room continued in another history'), 'other', ['vote-rejected']],
+    ['a merge, without a reason', new Error('the room continued in another history'), 'Bea', ['vote-rejected']],
   ])('judges a rejection in %s', (_, error, counted, expected) => {
     const { judge, call, rules, ann } = court()
     const work = Object.assign(call(ann, 'vote', ''), { round: '1 after undefined' })
-    judge.votes.rejected(work, error)
+    judge.votes.rejected(work, 'Ann', error)
     judge.votes.look(ann, viewAfter(counted))
     expect(rules()).toEqual(expected)
   })

@@ -1,8 +1,19 @@
 /** The checker of a day. It knows only what pages have shown through the public API, and when the network failed. */
+import { Comparisons } from './comparisons.js'
 import { Leases } from './leases.js'
 import type { Saving } from './saving.js'
 import { Votes } from './votes.js'
-import { describe, isOnList, isOnScreen, isWin, replaceableValue, rises, type Screen, type Work } from './work.js'
+import {
+  describe,
+  isOnList,
+  isOnScreen,
+  isReplaceable,
+  isWin,
+  replaceableValue,
+  rises,
+  type Screen,
+  type Work,
+} from './work.js'
 
 export type Rule =
   | 'undone'
@@ -15,6 +26,7 @@ export type Rule =
   | 'lost-in-time'
   | 'held-twice'
   | 'vote-rejected'
+  | 'miscompared'
   | 'stuck'
   | 'uncaught'
 
@@ -35,8 +47,9 @@ export class Witness {
   readonly openedAt: number
   /** The page has to show all that was saved before this time. It moves when the page is shown again. */
   dueFrom: number
-  /** The work that waits for this page to say `saved`: its own, and that of its browser's earlier pages. */
-  readonly unconfirmed: Set<Work> = new Set()
+  /** Since when it runs without a sleep or a block, and so hears of its browser's other pages. */
+  runsSince: number
+  hasEnded = false
   /** The work that this page has shown. */
   readonly seen: Set<Work> = new Set()
   /** Since when its screen lacks work that is due. */
@@ -46,14 +59,14 @@ export class Witness {
   constructor(name: string, browser: string, openedAt: number) {
     this.name = name
     this.browser = browser
-    this.openedAt = this.dueFrom = openedAt
+    this.openedAt = this.dueFrom = this.runsSince = openedAt
   }
 }
 
 export interface JudgeOptions {
   now(): number
   tell(line: string, work?: Work): void
-  /** Also convicts for a write that is lost after `local`, for a person's own key that is listed, and for a win of what was saved while its call waited (X10). */
+  /** Also convicts for a write that is lost after `local`, for a person's own key that is listed, for a wrong comparison, and for a win of what was saved while its call waited (X10). */
   readonly drafts: boolean
 }
 
@@ -67,15 +80,17 @@ export class Judge {
   readonly cases: Map<Rule, Set<Work | number>> = new Map()
   readonly leases: Leases
   readonly votes: Votes = new Votes(this)
+  readonly comparisons: Comparisons
   readonly works: Work[] = []
   /** Things that were won twice, by whether the first win was saved when the second call began. */
   readonly doubleWins = { saved: 0, unsaved: 0 }
   readonly #options: JudgeOptions
-  /** The work that a page had not confirmed when it ended. */
-  readonly #left = new Set<Work>()
+  /** The work that is typed or done, and not yet saved, each with the page that has made it. */
+  readonly #unsaved = new Map<Work, Witness>()
 
   constructor(options: JudgeOptions) {
     this.#options = options
+    this.comparisons = new Comparisons(this, options.drafts)
     this.leases = new Leases(this, options.now)
   }
 
@@ -86,21 +101,32 @@ export class Judge {
     this.verdicts.push({ rule, sentence, at, work, since })
   }
 
-  /** X8: `saved` also covers the work of the browser's earlier visits. */
   opened(name: string, browser: string): Witness {
-    const page = new Witness(name, browser, this.#options.now())
-    for (const work of this.#left) if (work.browser === browser) page.unconfirmed.add(work)
-    return page
+    return new Witness(name, browser, this.#options.now())
   }
 
-  ended(page: Witness): void {
-    for (const work of page.unconfirmed) if (!rises(work)) this.#left.add(work)
+  /** The page has handed a write to the library, and its call has yet to settle. */
+  typed(page: Witness, work: Work): void {
+    work.typedAt = this.#options.now()
+    this.#unsaved.set(work, page)
+  }
+
+  /** The person dismisses all that this screen lists. She gives up that work, and the values that it has replaced. */
+  dismissed(screen: Screen): void {
+    const unsaved = [...this.#unsaved.keys()]
+    for (const listed of this.works.filter((work) => isOnList(work, screen, true)))
+      for (const work of unsaved) if (work === listed || mayReplace(listed, work)) work.isDismissed = true
+  }
+
+  /** `forget` with `ifSaved` has deleted the browser's copy. That promises what `saved` does. `screen` is the page's last one. */
+  loggedOut(page: Witness, screen: Screen): void {
+    this.#confirm(page, 'saved', screen, 'has logged out with ifSaved after')
   }
 
   /** A call has resolved. `couldKnow`: the page has had the time and the network to learn of all saved work. */
   done(page: Witness, work: Work, couldKnow: boolean): void {
     work.doneAt = this.#options.now()
-    page.unconfirmed.add(work)
+    if (work.savedAt === undefined) this.#unsaved.set(work, page)
     if (!isWin(work)) return
     const rivals = this.#rivalsOf(work)
     const meanwhile = this.#options.drafts ? this.#savedBefore({ ...work, begunAt: work.doneAt - lag.view }) : []
@@ -134,7 +160,7 @@ export class Judge {
   /** Call it several times a second for each page that runs, and whenever its `saving` may have changed. */
   look(page: Witness, isReady: boolean, saving: Saving, screen: Screen): void {
     this.#readList(page, screen)
-    if (saving === 'saved' || saving === 'local') this.#confirm(page, saving, screen)
+    if (saving === 'saved' || saving === 'local') this.#confirm(page, saving, screen, 'says "Saved" for')
     for (const work of this.works) {
       const rule = isReady && this.#lacks(work, screen) ? this.#whyDue(page, work, saving) : null
       if (isOnScreen(work, screen) && isReady && work.doneAt !== undefined) page.seen.add(work)
@@ -154,25 +180,40 @@ export class Judge {
     }
   }
 
-  /** A person takes the state as a promise for the work that she sees beside it. */
-  #confirm(page: Witness, saving: 'saved' | 'local', screen: Screen): void {
+  /** X8: the state speaks of all that the person has typed in this browser, whatever the screen shows of it. */
+  #confirm(page: Witness, saving: 'saved' | 'local', screen: Screen, words: string): void {
     const now = this.#options.now()
-    for (const work of page.unconfirmed) {
-      // A merge names the numbers of the ended history as lost.
-      if (work.savedAt !== undefined || (rises(work) && page.mergedAt >= work.begunAt)) page.unconfirmed.delete(work)
-      else if (work.kind !== 'ticket' && (!isOnScreen(work, screen) || isOnList(work, screen, false))) continue
-      else if (saving === 'local') work.localAt ??= now
+    for (const [work, maker] of this.#unsaved) {
+      if (!this.#speaksOf(page, work, maker, screen)) continue
+      if (saving === 'local') work.localAt ??= now
       else {
         work.savedAt = now
-        this.#options.tell(`${page.name} says "Saved" for ${describe(work)}`, work)
+        this.#unsaved.delete(work)
+        this.#options.tell(`${page.name} ${words} ${describe(work)}`, work)
         const rival = this.#rivalsOf(work).find(({ savedAt, isExcused }) => savedAt !== undefined && !isExcused)
         if (rival) this.convict('won-again', `${describe(work)} and ${describe(rival)} were both saved`, rival)
       }
     }
   }
 
+  #speaksOf(page: Witness, work: Work, maker: Witness, screen: Screen): boolean {
+    if (work.browser !== page.browser || work.isDismissed) return false
+    const isDone = work.doneAt !== undefined
+    const madeAt = work.doneAt ?? work.typedAt
+    // A number is not typed, and a merge names those of the ended history as lost.
+    if (rises(work)) return maker === page && page.mergedAt < work.begunAt
+    if (work.localAt !== undefined || (maker === page && isDone)) return true
+    if (madeAt === undefined) return false
+    // A game stores its actions at their dispatch, although their page says `saving` until the room has them.
+    if (maker.hasEnded && work.kind === 'move') return true
+    // A page that has ended under `saving` has warned that its work may be only in memory.
+    if (maker.hasEnded) return isDone && (isOnScreen(work, screen) === true || isOnList(work, screen, false))
+    return Math.max(madeAt, page.runsSince, maker.runsSince) + lag.view <= this.#options.now()
+  }
+
   #lacks(work: Work, screen: Screen): boolean {
     if ((work.savedAt ?? work.localAt) === undefined || work.isDeleted || work.isExcused) return false
+    if (work.isDismissed) return false
     if (isOnScreen(work, screen) !== false) return false
     const shown = replaceableValue(work, screen)
     const other = this.works.find(({ id }) => id === shown)
@@ -184,10 +225,10 @@ export class Judge {
     const { savedAt = Number.POSITIVE_INFINITY, localAt = Number.POSITIVE_INFINITY } = work
     if (work.savedAt !== undefined && page.seen.has(work)) return 'undone'
     if (saving === 'saved' && savedAt < page.dueFrom) return savedAt < page.openedAt ? 'missing' : 'stale'
+    if (saving === 'saved' && work.savedAt !== undefined && work.browser === page.browser) return 'missing'
     const isKept = this.#options.drafts && !isWin(work) && work.browser === page.browser && localAt < page.openedAt
     // A merge lists only the last value that a browser has given a key.
-    const replaces = (one: Work): boolean =>
-      work.kind === 'shared' && one.kind === 'shared' && one.browser === work.browser && one.begunAt > work.begunAt
+    const replaces = (one: Work): boolean => one.browser === work.browser && mayReplace(one, work)
     const isListed = work.isListed || this.works.some((one) => one.isListed && replaces(one))
     const isUnlisted = !isListed && work.savedAt === undefined
     return isKept && isUnlisted && (saving === 'saved' || saving === 'local') ? 'lost-local' : null
@@ -220,6 +261,10 @@ export class Judge {
         !(kind === 'phase' && overlaps(one)),
     )
   }
+}
+
+function mayReplace(later: Work, work: Work): boolean {
+  return isReplaceable(work) && later.key === work.key && work.begunAt < (later.doneAt ?? later.begunAt)
 }
 
 function isBelow(work: Work, other: Work): boolean {

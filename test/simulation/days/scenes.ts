@@ -19,6 +19,10 @@ const patience = { call: 2_500, saved: 12_000 } as const
 const settledWithin = 90_000
 /** A page is read for this long, ms: longer than the judge lets a view lag, also that of a game. */
 const readFor = { views: 1_500, game: 6_500 } as const
+/** The share of departures that are a logout. A day has about ten departures, and so one or two of these. */
+const logoutsPerLeave = 0.15
+/** The share of offline visits that begin with a move. Among the other calls, only one in 30 is a move. */
+const movesPerOfflineWork = 0.4
 const hour = 3_600_000
 
 export class Scenes {
@@ -40,7 +44,20 @@ export class Scenes {
     this.#people = town.people.slice(0, -1)
     const all = [...wins, ...writes]
     const favourites = [this.#prng.pick(wins), this.#prng.pick(wins), this.#prng.pick(writes)]
-    this.#kinds = [...all, 'note', 'note', 'own', 'own', ...favourites, ...favourites, ...favourites, ...favourites]
+    this.#kinds = [
+      ...all,
+      'note',
+      'note',
+      'own',
+      'own',
+      'swap',
+      'swap',
+      'swap',
+      ...favourites,
+      ...favourites,
+      ...favourites,
+      ...favourites,
+    ]
   }
 
   async play(): Promise<void> {
@@ -223,6 +240,7 @@ export class Scenes {
       const isLast = people !== this.#people
       await this.#gather(people, isLast)
       const tabs = people.flatMap((person) => person.tabs)
+      for (const tab of tabs) tab.tidy()
       const isAtRest = (tab: Tab): boolean => tab.isReady && tab.saving === 'saved' && !tab.isBusy
       const rest = (): Promise<boolean> => town.pass(settledWithin, () => tabs.every(isAtRest))
       if (await rest()) await town.pass(isLast ? readFor.game : readFor.views)
@@ -274,6 +292,8 @@ export class Scenes {
     this.#town.setLine(person, this.#prng.pick(['offline', 'offline', 'silent']))
     const tab = this.#arrive(person)
     await this.#town.pass(3_500, () => tab.isReady)
+    // A game's action waits in a place of its own, which a later page without that game has to know of.
+    if (this.#prng.chance(movesPerOfflineWork)) tab.begin('move')
     // Many changes make the stale history the longer one.
     await this.#work([tab], this.#prng.pick([1, 2, 3, 10]))
     return tab
@@ -293,10 +313,12 @@ export class Scenes {
     }
   }
 
-  /** A page without a network may say "local" instead. */
+  /** A page without a network may say "local" instead, and so may a page that lists a conflict. */
   async #awaitSaved(tabs: readonly Tab[]): Promise<void> {
-    const isSafe = ({ isBusy, saving, person }: Tab): boolean =>
-      this.#town.isOnline(person) ? !isBusy && saving === 'saved' : saving === 'local'
+    const isSafe = ({ isBusy, saving, person, hasConflict }: Tab): boolean =>
+      this.#town.isOnline(person)
+        ? !isBusy && (saving === 'saved' || (saving === 'local' && hasConflict))
+        : saving === 'local'
     const isOnline = tabs.some(({ person }) => this.#town.isOnline(person))
     await this.#town.pass(isOnline ? patience.saved : patience.call, () => tabs.every(isSafe))
   }
@@ -323,6 +345,7 @@ export class Scenes {
       await town.pass(prng.pick([0, readFor.views]))
     } else await town.pass(prng.pick([0, 100, 320]))
     const way = prng.pick(['is closed', 'is killed', 'is killed', 'pocket', 'pocket', 'lid', 'stays'] as const)
+    if (prng.chance(logoutsPerLeave) && person.asleepSince === null) return town.logOut(person)
     if (way === 'is closed' || way === 'is killed') for (const tab of person.tabs) town.end(tab, way)
     else if (way !== 'lid') {
       town.hide(person, way === 'pocket' && prng.chance(0.3))

@@ -1,11 +1,12 @@
 /** One page of the app: it makes a person's calls, and shows the judge its screen. */
 import { Doc } from 'yjs'
-import { ComityError, type Lock, LockLostError, type Room } from '../../../src/index.js'
+import { ComityError, type Lock, LockLostError, type Room, UnsentWorkError } from '../../../src/index.js'
 import { type Replicated, replicate } from '../../../src/reducer/index.js'
+import { settled } from '../../../src/simulation/doubles/macrotask.js'
 import type { Prng } from '../../../src/simulation/doubles/prng.js'
 import type { MemoryPage } from '../../../src/testing/page.js'
 import { ComityProvider } from '../../../src/yjs/index.js'
-import { type App, calls, documents } from './calls.js'
+import { type App, calls, documents, sharedKey } from './calls.js'
 import type { Witness } from './judge.js'
 import type { Hold } from './leases.js'
 import type { Saving } from './saving.js'
@@ -17,6 +18,9 @@ import { describe, isOnScreen, type Kind, type Screen, type Work } from './work.
 const lookEvery = 250
 /** A page that is shown again has read the box after this long with a sound network, ms. */
 const readWithin = 6_000
+
+/** A person reads a conflict for this long before she dismisses it, ms: longer than the judge lets a view lag. */
+const dismissesAfter = 1_500
 
 /** The time between two writes of a person who keeps writing, ms. */
 const writeEvery = 1_000
@@ -47,6 +51,7 @@ export class Tab {
   readonly #loaded = new Set<Promise<unknown>>()
   readonly #providers = new Map<string, ComityProvider>()
   readonly #holds = new Map<Lock, Hold>()
+  readonly #memory: App['memory'] = {}
   /** While the page is blocked, the calls that its person makes as soon as it runs again. */
   #clicks: Kind[] | null = null
   #sittings = 0
@@ -57,6 +62,12 @@ export class Tab {
   /** When the page was last shown again, until it has had the time to read. True ms. */
   #shownAt: number | null = null
   #hasCounted = false
+  /** Whether its person dismisses conflicts. The others leave them for a later visit. */
+  #dismisses: boolean
+  #isTidying = false
+  /** For how long the page has listed a conflict, ms. */
+  #listsFor = 0
+  #isLeaving = false
   /** For how long a call has waited online in a room without a majority, ms. */
   #lacksMajorityFor = 0
 
@@ -66,9 +77,12 @@ export class Tab {
     this.person = person
     this.name = name
     this.#prng = town.world.prng.fork(`tab ${name}`)
+    this.#dismisses = this.#prng.fork('conflicts').chance(0.5)
     this.page = town.doubles.page(person.name)
     this.#witness = town.judge.opened(name, person.browser)
-    this.page.thread.onDeath(() => town.judge.ended(this.#witness))
+    this.page.thread.onDeath(() => {
+      this.#witness.hasEnded = true
+    })
     this.#joined = this.page.join('trip', { ...town.joinOptions(), user: person.name, onWaiting() {} })
     town.world.waitFor(town.doubles.derived)
     this.#joined.then((room) => this.#start(room, opensAll)).catch((error) => this.#rejected('join', error))
@@ -98,6 +112,11 @@ export class Tab {
     return this.#saving
   }
 
+  /** Whether `room.unmerged` has a conflict, which only a person removes. */
+  get hasConflict(): boolean {
+    return this.#room?.unmerged.current.some(({ reason }) => reason !== 'pending') ?? false
+  }
+
   hasMember(other: Tab): boolean {
     return this.#room?.members.current.some(({ peerId }) => peerId === other.#room?.peerId) ?? false
   }
@@ -110,6 +129,7 @@ export class Tab {
     this.page.thread.block()
     this.#town.world.after(ms, 'block ends', () => {
       this.#clicks = null
+      this.#witness.runsSince = this.#town.world.now
       this.#witness.lacks.clear()
       this.page.thread.unblock()
       if (!this.isOpen || this.person.asleepSince !== null) return
@@ -170,8 +190,35 @@ export class Tab {
 
   /** The page has become visible, or its device has woken. */
   shown(): void {
-    this.#shownAt = this.#town.world.now
+    this.#shownAt = this.#witness.runsSince = this.#town.world.now
     this.#witness.lacks.clear()
+  }
+
+  /** From now on its person does what `local` asks of her: she dismisses conflicts, and opens the game. */
+  tidy(): void {
+    this.#dismisses = this.#isTidying = true
+  }
+
+  /** Leaves the room, and calls `forget` with `ifSaved`, whatever the page says. Resolves with whether that has deleted the room. */
+  async logOut(): Promise<boolean> {
+    const [town, room] = [this.#town, this.#room]
+    if (!room) return false
+    this.look()
+    const screen = this.#screen()
+    town.tell(`${this.name} logs out with ifSaved, while it says "${this.#saving}"`)
+    this.#isLeaving = true
+    try {
+      await room.leave()
+      const forgotten = this.page.forget(room.name, { secret: town.joinOptions().secret, ifSaved: true })
+      town.world.waitFor(town.doubles.derived.then(settled))
+      await forgotten
+    } catch (error) {
+      if (error instanceof UnsentWorkError) town.tell(`${this.name} is refused the logout: ${error.message}`)
+      else town.judge.convict('uncaught', `${this.name}: the logout rejects with ${(error as Error)?.stack}`)
+      return false
+    }
+    town.judge.loggedOut(this.#witness, screen)
+    return true
   }
 
   /** Call it after each task of the page. */
@@ -179,9 +226,11 @@ export class Tab {
     if (this.#room && this.#town.savingOf(this.#room) !== this.#saving) this.look()
   }
 
-  /** Begins a call, and does not wait for it. */
+  /** Begins a call, and does not wait for it. Half of the comparisons follow a `set` of their key. */
   begin(kind: Kind): void {
     if (this.#clicks) this.#clicks.push(kind)
+    else if (kind === 'swap' && this.#prng.chance(0.5))
+      void this.#call('shared').then(() => (this.#isLeaving ? undefined : this.#call(kind)))
     else void this.#call(kind)
   }
 
@@ -207,12 +256,15 @@ export class Tab {
         if (isDone) judge.done(this.#witness, work, couldKnow && this.#town.knowsAt(person, work.begunAt))
       })
       .catch((error) => this.#rejected(kind, error, work))
-      .finally(() => this.#waits.delete(work))
+      .finally(() => {
+        this.#waits.delete(work)
+        work.typedAt = undefined
+      })
   }
 
   look(): void {
     const room = this.#room
-    if (!room) return
+    if (!room || this.#isLeaving) return
     this.#saving = this.#town.savingOf(room)
     this.#town.judge.look(this.#witness, this.isReady, this.#saving, this.#screen())
     const turn = room.barrier('turn', turnOptions).observe().current
@@ -247,13 +299,32 @@ export class Tab {
       if (cause === 'merged') judge.merged(this.#witness, this.#town.doesBoxFail)
     })
     this.#room = room
+    this.#watchSharedKey(room).catch((error) => this.#rejected('watch', error))
     this.page.setCondition({ visible: true, phone: true, frozen: false })
     if (opensAll || this.#prng.chance(0.4)) this.#openGame(room)
     for (const name of documents) if (opensAll || this.#prng.chance(0.3)) void this.#openDocument(room, name)
     this.#tick()
   }
 
+  async #watchSharedKey(room: Room): Promise<void> {
+    for await (const change of room.store.watch(sharedKey))
+      if (change.type === 'set' && !change.resync)
+        this.#town.judge.comparisons.replaced(change.previous?.value, change.value)
+  }
+
+  #attend(room: Room): void {
+    if (this.#isTidying && this.isReady && this.#saving === 'local' && !this.hasConflict) this.#openGame(room)
+    this.#listsFor = this.hasConflict ? this.#listsFor + lookEvery : 0
+    if (!this.#dismisses || this.#listsFor < dismissesAfter) return
+    this.#listsFor = 0
+    const unmerged = room.unmerged.current.filter(({ reason }) => reason !== 'pending')
+    this.#town.tell(`${this.name} dismisses the conflicts of ${unmerged.map(({ key }) => key).join(', ')}`)
+    this.#town.judge.dismissed({ unmerged })
+    room.dismiss(unmerged.map(({ id }) => id)).catch((error) => this.#rejected('dismiss', error))
+  }
+
   #tick(): void {
+    if (this.#isLeaving) return
     const { world, figures } = this.#town
     const isOnline = this.#town.isOnline(this.person)
     for (const [work, waited] of this.#waits) {
@@ -273,6 +344,7 @@ export class Tab {
       this.#shownAt = null
     }
     this.look()
+    if (this.#room) this.#attend(this.#room)
     this.page.thread.clock.after(lookEvery, () => this.#tick())
   }
 
@@ -282,7 +354,8 @@ export class Tab {
     return {
       ...this.#readViews(),
       texts: new Map(synced.map(([name, { doc }]) => [name, doc.getText().toString()])),
-      moves: game?.confirmed,
+      // A stored action is all that `local` promises.
+      moves: this.#saving === 'local' ? game?.current : game?.confirmed,
       dropped: game?.dropped.map(({ action }) => action),
     }
   }
@@ -295,6 +368,9 @@ export class Tab {
       person: this.person.name,
       prng: this.#prng,
       works: this.#town.judge.works,
+      memory: this.#memory,
+      comparisons: this.#town.judge.comparisons,
+      typed: (work) => this.#town.judge.typed(this.#witness, work),
       shows: (work) => isOnScreen(work, this.#readViews()) === true,
       game: () => this.#openGame(room),
       document: (name) => this.#openDocument(room, name),
@@ -335,9 +411,11 @@ export class Tab {
     const reason = error instanceof LockLostError ? ` (${error.reason})` : ''
     const what = `${this.name}: ${work ? `${work.id} (${call})` : call} rejects with`
     this.#town.tell(`${what} ${error}`, work)
+    if (this.#isLeaving && error instanceof ComityError) return
     // The key that follows a vote is a write like any other.
     const isVote = work?.kind === 'vote' && work.number === undefined && error instanceof ComityError
-    if (isVote && judge.votes.rejected(work, error)) figures.rejected('vote: its round went on', false)
+    if (isVote && judge.votes.rejected(work, this.person.name, error))
+      figures.rejected('vote: its round went on', false)
     else if (error instanceof ComityError)
       figures.rejected(`${call}: ${error.code}${reason}`, judge.leases.rejected(`${what} ${error.name}${reason}`, work))
     else judge.convict('uncaught', `${this.name}: ${call} rejects with ${(error as Error)?.stack}`, work)

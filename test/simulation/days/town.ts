@@ -34,7 +34,7 @@ export type Outage = 'stopped' | 'behind-dead-proxy' | 'failing box'
 export interface TownOptions {
   readonly names: readonly string[]
   readonly drafts: boolean
-  joinOptions(): JoinOptions
+  joinOptions(): JoinOptions & { readonly secret: string }
   savingOf(room: Room): Saving
 }
 
@@ -48,6 +48,9 @@ const boxAwaitedFor = 15_000
 const readBeforeMerge = 3_000
 /** A page that has opened or woken counts as a fault of the room for this long, ms: as long as it looks for the others. */
 const arrivesWithin = 3_000
+
+/** A person waits this long for a logout, ms: `leave()` takes up to 5 s, and then the box gets the last copy. */
+const logsOutWithin = 30_000
 
 const changes = { up: 'has a network again', offline: 'goes offline', silent: 'loses all packets' } as const
 
@@ -223,6 +226,23 @@ export class Town {
     this.tell(`${person.name}'s browser loses its storage`)
     this.doubles.loseStorage(person.name)
     person.browser += "'"
+  }
+
+  /** She closes her other pages, logs out in the first one, and closes that too. */
+  async logOut(person: Person): Promise<void> {
+    const [tab, ...others] = person.tabs
+    if (!tab) return
+    for (const other of others) this.end(other, 'is closed')
+    this.judge.leases.disturbed(lease)
+    let isDeleted: boolean | undefined
+    void tab.logOut().then((result) => {
+      isDeleted = result
+    })
+    if (!(await this.pass(logsOutWithin, () => isDeleted !== undefined)))
+      this.judge.convict('stuck', `after ${logsOutWithin / 1_000} s, the logout of ${tab.name} still waits`)
+    this.end(tab, 'is closed')
+    this.figures.loggedOut(isDeleted === true)
+    if (isDeleted) person.browser += "'"
   }
 
   /** Begins an outage of that many ms. */

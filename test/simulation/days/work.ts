@@ -6,15 +6,15 @@ export const wins = ['seat', 'booking', 'ticket', 'token', 'phase', 'vote'] as c
 /** The calls that a page may make without the others (X10). */
 export const writes = ['note', 'deletion', 'own', 'shared', 'list', 'edit', 'variable', 'move', 'text'] as const
 
-/** `fenced` is a write under a lock that its page holds for some seconds. */
-export type Kind = (typeof wins)[number] | (typeof writes)[number] | 'fenced'
+/** `fenced` is a write under a lock that its page holds for some seconds. `swap` compares the key of `shared` with a revision. */
+export type Kind = (typeof wins)[number] | (typeof writes)[number] | 'fenced' | 'swap'
 
 /** The times are true ms. */
 export interface Work {
   /** Such as `Ann3`. It is also the value that the work writes. */
   readonly id: string
   readonly kind: Kind
-  /** The person's browser. It has another name after each loss of its storage. */
+  /** The person's browser. It has another name after each logout, and each loss of its storage. */
   readonly browser: string
   readonly begunAt: number
   /** Its key, or the name of its variable or document. */
@@ -23,15 +23,21 @@ export interface Work {
   number?: number
   /** The round that its page showed at the call of a lasting vote. */
   round?: string
+  /** The value for which the revision of a `swap` stands. Undefined if the key was absent. */
+  expected?: Value | undefined
+  /** When the page handed a write to the library. Undefined again once that call has failed, which tells its person. */
+  typedAt?: number | undefined
   /** When its call resolved. */
   doneAt?: number
-  /** When a page of its browser first showed it under `local`, and under `saved`. */
+  /** When a page of its browser first said `local` after it, and `saved`. A logout with `ifSaved` counts as `saved`. */
   localAt?: number
   savedAt?: number
   /** A person has begun to delete this note. */
   isDeleted?: true
   /** A page has shown it in `room.unmerged`, or in a game's `dropped`. */
   isListed?: true
+  /** A person has dismissed its entry, or that of a later value of its key. */
+  isDismissed?: true
   /** Its history has ended while the box failed, which the manual names as a limit. */
   isExcused?: true
 }
@@ -55,10 +61,15 @@ export function rises({ kind }: Work): boolean {
   return kind === 'ticket' || kind === 'token' || kind === 'phase' || kind === 'vote'
 }
 
+/** True if later work may put another value in its place. */
+export function isReplaceable({ kind }: Work): boolean {
+  return kind === 'own' || kind === 'shared' || kind === 'swap' || kind === 'variable'
+}
+
 /** The value that the screen has in the work's place, if later work may replace that value. */
-export function replaceableValue({ kind, key }: Work, screen: Screen): Value | undefined {
-  if (kind === 'variable') return screen.variables?.get(key)
-  return kind === 'own' || kind === 'shared' ? screen.store?.get(key)?.value : undefined
+export function replaceableValue(work: Work, screen: Screen): Value | undefined {
+  if (work.kind === 'variable') return screen.variables?.get(work.key)
+  return isReplaceable(work) ? screen.store?.get(work.key)?.value : undefined
 }
 
 /** Undefined if that part of the screen is not open. No screen shows a ticket. */
