@@ -6,7 +6,7 @@ import type { PagePeer } from './page/peer.js'
 import type { Scope } from './scope.js'
 import type { Store } from './store/store.js'
 
-type Options = 'joining' | 'localName' | 'storage' | 'hasDatabases' | 'hasSecret' | 'hasSignaling'
+type Options = 'joining' | 'localName' | 'storage' | 'hasDatabases' | 'hasOtherLogs' | 'hasSecret' | 'hasSignaling'
 type Shared = 'peerId' | 'settings' | 'members' | 'silences' | 'variables' | 'documents' | 'unmerged' | 'mailbox'
 type ToWorker = 'status' | 'attached' | 'ended' | 'listen' | 'call' | 'watch' | 'watches'
 

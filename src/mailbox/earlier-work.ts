@@ -93,9 +93,10 @@ export class EarlierWork {
 
   /** The log of a closed tab may be in another history, and the worker finds it only after the room is ready. */
   #isMerged(key: string, { peerId, history }: Mark): boolean {
-    const { members, connection } = this.#peer
+    const { members, connection, hasOtherLogs } = this.#peer
     const isHere = this.#peerIds.has(peerId) || members.some((member) => member.peerId === peerId)
-    if (isHere || history === undefined || history === connection.status?.history) return true
+    // The mark's peer may have been a learner, so that only a closed tab's log has its writes.
+    if ((isHere && !hasOtherLogs) || history === undefined || history === connection.status?.history) return true
     const at = this.#mergedAt.get(key) ?? this.#now + strayWithin
     this.#mergedAt.set(key, at)
     return this.#now >= at

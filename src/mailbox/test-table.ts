@@ -34,7 +34,8 @@ export async function planTable(
       move: (value: string, signal?: AbortSignal): Promise<string | Error> =>
         barrier.wait({ value, ...(signal && { signal }) }).then(textOf, (error: Error) => error),
       moved: () => view.current.parties.flatMap(({ user, state }) => (state === 'arrived' ? user : [])).sort(),
-      saved: () => trip.until(() => saving.current.state === 'saved'),
+      /** A merge that lists a counter leaves the page `local`, although the box has all else. */
+      saved: () => trip.until(() => saving.current.state === 'saved' || saving.current.error?.code === 'conflict'),
     }
   }
 

@@ -20,6 +20,8 @@ const days: readonly (DayOptions & { readonly seed: number })[] = [
   ...seedsOf(count.first).map((seed) => ({ ...first, seed })),
   ...seedsOf(count.second).map((seed) => ({ ...second, seed })),
   { ...second, party: 5, seed: 2001 },
+  // A frozen page's write is only in the log of a closed tab.
+  { defaults: '2027-02', drafts: true, seed: 41028 },
 ]
 
 /** Declares the days of one of those files, from 1. */
