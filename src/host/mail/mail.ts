@@ -247,7 +247,9 @@ export class Mail {
   #fits(letter: Taken, machine: MachineState): boolean {
     const { options, histories } = this.#parts
     const [merges, { lineage }, { index }] = [options.merges?.current, histories.history, machine.lastCommand]
-    if (!merges || !lineage) return false
+    // A carry takes no holds along, and that letter's holder may still read `held`.
+    const hasHolder = [...letter.machine.sessions.values()].some((session) => this.spares(letter.machine, session))
+    if (!merges || !lineage || hasHolder) return false
     if (letter.fit?.index !== index)
       letter.fit = { index, fits: fitsInto(letter, { machine, lineage, ties: [] }, merges) }
     return letter.fit.fits

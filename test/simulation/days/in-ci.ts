@@ -22,6 +22,8 @@ const days: readonly (DayOptions & { readonly seed: number })[] = [
   { ...second, party: 5, seed: 2001 },
   // A frozen page's write is only in the log of a closed tab.
   { defaults: '2027-02', drafts: true, seed: 41028 },
+  // A returning page could carry the copy of a holder that is in a gap.
+  { defaults: '2027-02', drafts: true, seed: 41044 },
 ]
 
 /** Declares the days of one of those files, from 1. */
