@@ -23,13 +23,16 @@ it('logs out only after 1 MB has gone over a slow line', async () => {
   const { ann, confirm, logOut, network, enter, until } = await annAtWork(storage, true)
   await ann.saved()
   storage.before = (call) =>
-    call === 'put' && new Promise<void>((resolve) => doublesOf(network).world.after(20_000, 'upload', resolve))
+    call === 'put' &&
+    storage.bytes.up < 1_000_000 &&
+    new Promise<void>((resolve) => doublesOf(network).world.after(20_000, 'upload', resolve))
   const { doc, loaded } = new ComityProvider(ann.room, 'photos', new Doc())
   await loaded
   doc.getMap().set('beach', new Uint8Array(randomBytes(1_000_000)))
   await logOut()
   ann.page.crash()
   expect([confirm.mock.calls, ann.room.status]).toEqual([[], 'left'])
+  expect(storage.bytes.up).toBeLessThan(1_100_000)
   const ofBen = new ComityProvider((await enter('ben')).room, 'photos', new Doc())
   await until(() => ofBen.synced)
   expect(ofBen.doc.getMap<Uint8Array>().get('beach')?.length).toBe(1_000_000)
