@@ -43,7 +43,7 @@ it('a voter that leaves before the verdict neither commits nor discards, and say
   await story.leave(a)
   await story.end(proposing)
   expect([first.prepare, first.commit, first.discard].map(({ mock }) => mock.calls.length)).toEqual([2, 1, 0])
-  expect(story.logged).toMatchObject([['the draft is still open', { name: 'RoomLeftError' }]])
+  expect(story.logged).toMatchObject([['the change is still open', { name: 'RoomLeftError' }]])
 })
 
 itRunsEveryBlock(manual)
