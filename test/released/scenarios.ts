@@ -21,6 +21,8 @@ const scenarios = [
   /^test\/(scenario|node)\//,
   /^test\/variables\/results\.test\.ts$/,
   /^src\/(guests|keeper|node|react|reducer|testing)\/(.*\.test|(.*\/)?test-[^/]*)\.ts$/,
+  // Some of them join with this helper's options, which have changed since.
+  /^src\/mailbox\/test-trip\.ts$/,
 ]
 
 function refuse(message: string): never {

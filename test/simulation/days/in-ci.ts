@@ -30,7 +30,7 @@ const days: readonly (DayOptions & { readonly seed: number })[] = [
 export function testDays(part: number): void {
   const own = days.filter((_, i) => i % parts === part % parts)
   it.each(own)(
-    '[X7][X8] saved work stays saved on day $seed of $party people with $defaults',
+    '[X7][X8] saved work stays saved on day $seed with $defaults',
     async ({ seed, ...options }) => {
       const { failure } = await runDay(seed, options)
       expect(failure, failure ?? '').toBeNull()
