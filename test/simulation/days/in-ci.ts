@@ -29,11 +29,8 @@ const days: readonly (DayOptions & { readonly seed: number })[] = [
 /** Declares the days of one of those files, from 1. */
 export function testDays(part: number): void {
   const own = days.filter((_, i) => i % parts === part % parts)
-  it.each(own)(
-    '[X7][X8] saved work stays saved on day $seed with $defaults',
-    async ({ seed, ...options }) => {
-      const { failure } = await runDay(seed, options)
-      expect(failure, failure ?? '').toBeNull()
-    },
-  )
+  it.each(own)('[X7][X8] saved work stays saved on day $seed with $defaults', async ({ seed, ...options }) => {
+    const { failure } = await runDay(seed, options)
+    expect(failure, failure ?? '').toBeNull()
+  })
 }
