@@ -180,7 +180,7 @@ export class Judge {
     }
   }
 
-  /** X8: the state speaks of all that the person has typed in this browser, whatever the screen shows of it. */
+  /** X8: the state speaks of all that the person has typed in this browser, also if the screen lacks it. */
   #confirm(page: Witness, saving: 'saved' | 'local', screen: Screen, words: string): void {
     const now = this.#options.now()
     for (const [work, maker] of this.#unsaved) {

@@ -199,7 +199,7 @@ export class Tab {
     this.#dismisses = this.#isTidying = true
   }
 
-  /** Leaves the room, and calls `forget` with `ifSaved`, whatever the page says. Resolves with whether that has deleted the room. */
+  /** Leaves the room, and calls `forget` with `ifSaved`, in any state of the page. Resolves with whether that has deleted the room. */
   async logOut(): Promise<boolean> {
     const [town, room] = [this.#town, this.#room]
     if (!room) return false
