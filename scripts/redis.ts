@@ -16,8 +16,6 @@ export const redisPackages = ['redis-tools']
 export const noRedis = `NO REDIS: its tests are skipped. Install it (apt-get install ${redisPackages.join(' ')}) or set REDIS_SERVER_PATH.`
 
 const argv0 = 'redis-server'
-/** How often to try another port, since another process may take a free one first. */
-const portTries = 3
 
 /** The first of these that starts and is of version 7 or later: `$REDIS_SERVER_PATH`, those in `$PATH`, Debian's. */
 export function findRedis(): { path: string; version: string } | null {
@@ -49,15 +47,9 @@ export class LocalRedis {
   /** Resolves when it takes connections. */
   static async start(password = ''): Promise<LocalRedis> {
     const redis = new LocalRedis(password)
-    for (let tries = 1; ; tries++) {
-      redis.port = await freePort()
-      try {
-        await redis.run()
-        return redis
-      } catch (error) {
-        if (tries === portTries) throw error
-      }
-    }
+    redis.port = await freePort()
+    await redis.run()
+    return redis
   }
 
   get url(): string {

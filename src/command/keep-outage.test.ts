@@ -3,6 +3,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { join as joinPath } from 'node:path'
 import process from 'node:process'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { freePort } from '../../scripts/port.js'
 import { forget, join, type Room } from '../node/index.js'
 import { createSignalingServer } from '../signaling/index.js'
 import { Keepers } from './test-keeper.js'
@@ -53,7 +54,7 @@ describe('[M7] while `comity keep` is down', { timeout: 120_000 }, () => {
   withSignals('a newcomer waits, also after a restart of the server, and then finds the seat taken', async () => {
     const signal = (port: string) =>
       keepers.run('signal', '--host', '127.0.0.1', '--port', port, '--state', joinPath(keepers.folder, 'state'))
-    const server = await signal('0')
+    const server = await signal(String(await freePort()))
     const { line: signaling } = server
     await desert(signaling, 'SIGTERM')
     await server.stop('SIGTERM')

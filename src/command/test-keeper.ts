@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { buildSync } from 'esbuild'
+import { freePort } from '../../scripts/port.js'
 
 // For tests: keepers as processes of the program `comity`. COMITY_PROGRAM names an installed one instead.
 
@@ -57,8 +58,8 @@ export class Keepers {
   }
 
   /** `comity signal --keep` on loopback, with a state file. Give it the URL of an earlier run to restart that. */
-  signal(url: string | null, ...args: readonly string[]): Promise<KeeperProcess> {
-    const where = ['--host', '127.0.0.1', '--port', url ? new URL(url).port : '0']
+  async signal(url: string | null, ...args: readonly string[]): Promise<KeeperProcess> {
+    const where = ['--host', '127.0.0.1', '--port', url ? new URL(url).port : String(await freePort())]
     return this.run('signal', ...where, '--state', join(this.folder, 'state'), '--keep', this.directory, ...args)
   }
 

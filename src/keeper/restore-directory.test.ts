@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { freePort } from '../../scripts/port.js'
 import { buildRelease, isInHistory } from '../../test/released/builds.js'
 import { isThorough } from '../../test/thorough.js'
 import { decodeMachine } from '../machine/machine.js'
@@ -19,14 +20,16 @@ vi.setConfig({ testTimeout: 180_000, hookTimeout: 60_000 })
 async function createSite(voters: 'all' | 'keepers' = 'all', joinAsMember = join) {
   const folder = mkdtempSync(joinPath(tmpdir(), 'comity-restore-'))
   const [directory, copy] = [joinPath(folder, 'rooms'), joinPath(folder, 'copy')]
-  const start = (port: number) =>
+  const port = await freePort()
+  const start = (more = {}) =>
     createSignalingServer({
+      ...more,
       port,
       host: '127.0.0.1',
       stateFile: joinPath(folder, 'state'),
       keep: { directory, voters, log: () => {} },
     })
-  let server = await start(0)
+  let server = await start({ settleMs: 0 })
   const { url } = server
   const rooms: Room[] = []
   const ended = new AbortController()
@@ -40,7 +43,7 @@ async function createSite(voters: 'all' | 'keepers' = 'all', joinAsMember = join
   async function whileStopped(work: () => unknown): Promise<void> {
     await server.close()
     await work()
-    server = await start(Number(new URL(url).port))
+    server = await start()
   }
   async function open(member: string, name = 'minutes', webrtc = false): Promise<Room> {
     const own = { directory: joinPath(folder, member), signal: ended.signal, onWaiting: () => {} }

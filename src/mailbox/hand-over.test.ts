@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import * as Y from 'yjs'
+import { freePort } from '../../scripts/port.js'
 import { peerOf } from '../client/entry-peer.js'
 import { KeeperDirectory } from '../keeper/keep-directory.js'
 import { defaultDocumentLimits } from '../keeper/keep-documents.js'
@@ -24,9 +25,9 @@ async function afterTwoVisits() {
   const folder = mkdtempSync(joinPath(tmpdir(), 'comity-hand-over-'))
   const boxes = { directory: joinPath(folder, 'boxes') }
   const endings: (() => unknown)[] = []
-  const start = (more: SignalingServerOptions) =>
-    createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0, ...more })
-  let server = await start({ mailbox: boxes })
+  const start = (more: SignalingServerOptions) => createSignalingServer({ host: '127.0.0.1', settleMs: 0, ...more })
+  const port = await freePort()
+  let server = await start({ port, mailbox: boxes })
   onTestFinished(async () => {
     for (const end of endings.reverse()) await end()
     await server.close()
@@ -72,7 +73,6 @@ async function afterTwoVisits() {
   }
 
   async function addKeeper(hasBoxes = true) {
-    const port = Number(new URL(server.url).port)
     const keep = { directory: joinPath(folder, 'kept'), log: () => {} }
     await server.close()
     server = await start({ port, keep, ...(hasBoxes && { mailbox: boxes }) })

@@ -1,9 +1,11 @@
 /** For the tests of removals: a server with users, and its pages as Node peers. A page's token is its user. */
+
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished } from 'vitest'
 import { WebSocket, WebSocketServer } from 'ws'
 import { Doc } from 'yjs'
+import { freePort } from '../../scripts/port.js'
 import { createSignalingServer, type SignalingServer, type SignalingServerOptions } from '../signaling/index.js'
 import { temporaryPath } from '../storage/lmdb/test-directories.js'
 import { ComityProvider } from '../yjs/index.js'
@@ -59,9 +61,10 @@ export class Office {
   /** A later start takes the same port and disk. */
   async start(): Promise<void> {
     this.server = await createSignalingServer({
+      ...(this.server ? {} : { settleMs: 0 }),
       ...this.#options,
       host: '127.0.0.1',
-      port: this.server ? Number(new URL(this.server.url).port) : 0,
+      port: this.server ? Number(new URL(this.server.url).port) : await freePort(),
       authorize: ({ token = '' }, room) => room !== this.address || !this.gone.has(token),
       userOf: ({ token }) => token,
     })

@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import WebSocket from 'ws'
+import { freePort } from '../../scripts/port.js'
 import { createSecret } from '../node/index.js'
 import { createNodeRooms } from '../node/rooms.js'
 import { type NostrOptions, nostr } from './index.js'
@@ -25,7 +26,7 @@ const refusing = ([type, event]: unknown[]) =>
   type === 'EVENT' && ['OK', (event as { id: string }).id, false, 'blocked: pay first']
 
 it('two peers meet at the one relay that works, and a third one after its restart', async () => {
-  const [sound, paid] = [await relay(), await relay(refusing)]
+  const [sound, paid] = [await relay(undefined, await freePort()), await relay(refusing)]
   const onRefusal = vi.fn()
   const relays = [paid.url, 'ws://127.0.0.1:1', sound.url]
   const ann = await visit({ relays, onRefusal })

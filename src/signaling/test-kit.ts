@@ -2,7 +2,9 @@
  * For the tests of this folder: sockets and events with bounded waits, and a client with a clock of
  * its own.
  */
+
 import { WebSocket } from 'ws'
+import { freePort } from '../../scripts/port.js'
 import { SignalingClient, type SignalingClientOptions, type SignalingEvent } from './client/client.js'
 import type { ChannelPlatform, WebSocketLike } from './client/platform.js'
 import { type ClientMessage, parseServerMessage, type ServerMessage, signalingVersion } from './protocol.js'
@@ -105,7 +107,7 @@ export class Bench {
   readonly #disposals: (() => unknown)[] = []
 
   async server(options: SignalingServerOptions = {}): Promise<SignalingServer> {
-    const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0, ...options })
+    const server = await createSignalingServer({ port: await freePort(), host: '127.0.0.1', settleMs: 0, ...options })
     this.#disposals.push(() => server.close())
     return server
   }

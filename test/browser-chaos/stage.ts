@@ -1,8 +1,10 @@
 /** Runs the browsers, their tabs and the signaling server, and causes the faults. */
+
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import type { CDPSession, Page } from '@playwright/test'
 import { reasonOf, within } from '../../bench/waiting.js'
+import { freePort } from '../../scripts/port.js'
 import { createSignalingServer, type SignalingServer } from '../../src/signaling/index.js'
 import type { Told } from '../browser/pages/users.js'
 import { Chromium } from './chromium.js'
@@ -223,12 +225,12 @@ export class Stage {
     // After a restart the server waits for the members, so that no new browser founds a second
     // room.
     const isFirst = this.#port === 0
+    this.#port ||= await freePort()
     this.#server = await createSignalingServer({
       port: this.#port,
       host: '127.0.0.1',
       ...(isFirst && { settleMs: 0 }),
     })
-    this.#port = Number(new URL(this.#server.url).port)
   }
 
   async #restartServer(ms: number): Promise<void> {

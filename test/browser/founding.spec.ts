@@ -1,4 +1,5 @@
 import type { Browser, BrowserContext } from '@playwright/test'
+import { freePort } from '../../scripts/port.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
 import { expect, openTab, type Tab, test, unless, until } from './kit.js'
 
@@ -66,8 +67,8 @@ test.describe('[N1] all arrive at once in an empty room, and found it once', () 
   }
 
   test('five browsers, and the server restarts while they arrive', async ({ browser, baseURL }, info) => {
-    const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
-    const port = Number(new URL(server.url).port)
+    const port = await freePort()
+    const server = await createSignalingServer({ port, host: '127.0.0.1', settleMs: 0 })
     const { tabs, close } = await waiting(browser, baseURL, [1, 1, 1, 1, 1])
     const [first, ...others] = tabs
     if (!first) throw new Error('five tabs')

@@ -1,6 +1,8 @@
 /** Tabs in real browsers for the tests: one context with no server, or one context per tab through the signaling server. */
+
 import { basename } from 'node:path'
 import { type Browser, type BrowserContext, test as base, expect, type Page } from '@playwright/test'
+import { freePort } from '../../scripts/port.js'
 import type { JoinOptions, LockOptions } from '../../src/index.js'
 import { createSignalingServer, type SignalingServer } from '../../src/signaling/index.js'
 import { beginDiaries, describeDiaries, followContext, followPage } from './diaries.js'
@@ -242,7 +244,7 @@ class Places {
     const [meeting, options] = how
     const meadow = new Meadow(meeting, room, () => this.newContext(browser, baseURL), options)
     if (meeting !== 'one browser') {
-      meadow.signaling = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
+      meadow.signaling = await createSignalingServer({ port: await freePort(), host: '127.0.0.1', settleMs: 0 })
       this.#servers.push(meadow.signaling)
     }
     return meadow

@@ -1,4 +1,5 @@
 /** Browsers at two processes of `comity signal --redis`, which are killed and come back. */
+import { freePort } from '../../scripts/port.js'
 import { findRedis, LocalRedis, noRedis } from '../../scripts/redis.js'
 import { buildProgram, type Program } from '../../src/command/test-program.js'
 import { test as base, expect, onlyInAll, openTab, type Tab, until } from './kit.js'
@@ -16,7 +17,7 @@ class ServerProcess {
   }
 
   async start(): Promise<void> {
-    this.#running = this.#launch(this.url ? new URL(this.url).port : '0')
+    this.#running = this.#launch(this.url ? new URL(this.url).port : String(await freePort()))
     const { output } = this.#running
     await expect.poll(() => output.stdout + output.stderr, patience).toMatch(/^ws:.*\n/)
     this.url = output.stdout.trim()

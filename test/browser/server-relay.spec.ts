@@ -1,7 +1,9 @@
 /** Browsers that get their ICE servers from the signaling server, or reach each other only through it. */
+
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { WebSocketRoute } from '@playwright/test'
+import { freePort } from '../../scripts/port.js'
 import { createSignalingServer, type SignalingServer, type SignalingServerOptions } from '../../src/signaling/index.js'
 import { buildRelease, isBefore, isDue, isInHistory, type Release, releaseNames } from '../released/builds.js'
 import { test as base, expect, type Meadow, onlyInAll, openTab, type Tab, unless } from './kit.js'
@@ -14,7 +16,7 @@ const test = base.extend<{ serve: Serve }>({
     const servers: SignalingServer[] = []
     await use(async (options, create = createSignalingServer) => {
       const meadow = await meet('three browsers')
-      meadow.signaling = await create({ port: 0, host: '127.0.0.1', settleMs: 0, ...options })
+      meadow.signaling = await create({ port: await freePort(), host: '127.0.0.1', settleMs: 0, ...options })
       servers.push(meadow.signaling)
       return meadow
     })

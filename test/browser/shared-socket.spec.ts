@@ -1,7 +1,9 @@
 /** The rooms of a page share one socket for each signaling server. */
+
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { JSHandle, Page } from '@playwright/test'
+import { freePort } from '../../scripts/port.js'
 import type { Room } from '../../src/index.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
 import { buildRelease, isBefore, isInHistory, releaseNames } from '../released/builds.js'
@@ -21,7 +23,7 @@ test('20 rooms of a page share a socket, whatever happens to one of them, and ag
 }) => {
   test.slow()
   const options = { host: '127.0.0.1', settleMs: 0, authorize: (_request: unknown, room: string) => room !== 'locked' }
-  let server = await createSignalingServer({ ...options, port: 0 })
+  let server = await createSignalingServer({ ...options, port: await freePort() })
   const { url } = server
   const { page: ann } = await openTab(await browser.newContext())
   const { page: bob } = await openTab(await browser.newContext())
@@ -58,7 +60,7 @@ for (const release of releaseNames) {
     test.skip(!isInHistory(release), `the history has no ${release}`)
     const entry = pathToFileURL(join(await buildRelease(release), 'signaling/index.js')).href
     const released: { createSignalingServer: typeof createSignalingServer } = await import(entry)
-    const server = await released.createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
+    const server = await released.createSignalingServer({ port: await freePort(), host: '127.0.0.1', settleMs: 0 })
     const tabs = [await openTab(await browser.newContext()), await openTab(await browser.newContext())]
     for (const { page } of tabs) await joinAll(page, names(3), server.url)
     expect(server.metrics()).toMatchObject({ connections, peers: 6, registrations: 3, refused: { malformed: 0 } })

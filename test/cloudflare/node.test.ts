@@ -1,5 +1,7 @@
 /** The table on Node's server. `server.closed.ts` runs it on workerd. */
+
 import { join } from 'node:path'
+import { freePort } from '../../scripts/port.js'
 import { newFolder, start } from '../../src/signaling/mailbox/test-mailbox.js'
 import { itServes } from './table.js'
 
@@ -7,11 +9,12 @@ itServes(async (given) => {
   const folder = newFolder()
   const mailbox = { ...given?.mailbox, directory: join(folder, 'boxes') }
   const options = { ...given, mailbox, stateFile: join(folder, 'rooms.json'), path: '/signal', trustProxy: true }
-  const server = await start(options)
+  const port = await freePort()
+  const server = await start({ settleMs: 0, ...options, port })
   const { url } = server
   const restart = async (): Promise<void> => {
     await server.close()
-    await start({ ...options, port: Number(new URL(url).port) })
+    await start({ ...options, port })
   }
   return { url, restart }
 })

@@ -1,10 +1,12 @@
 /** The app's own workerd, which runs a bundle of `wrangler deploy --dry-run` inside `probe.js`. */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
+import { freePort } from '../../scripts/port.js'
 import { inApp } from './app.js'
 
 /** Sums since the start of the process, and the timers that are set now. */
@@ -78,14 +80,15 @@ export class Workerd {
 
   /** After `kill` it has the same port and storage. Rejects with the runtime's output if the Worker does not load. */
   async start(): Promise<this> {
+    this.#port ||= await freePort()
     const program: string = createRequire(inApp('package.json'))('workerd').default
     const args = ['serve', 'config.capnp', `--socket-addr=http=127.0.0.1:${this.#port}`, '--control-fd=3']
     const child = spawn(program, args, { cwd: this.#folder, stdio: ['ignore', 'pipe', 'pipe', 'pipe'] })
     this.#child = child
     for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => (this.log += chunk))
     const control = child.stdio[3] as Readable
-    this.#port = await new Promise<number>((resolve, reject) => {
-      control.once('data', (line) => resolve(JSON.parse(line).port))
+    await new Promise((resolve, reject) => {
+      control.once('data', resolve)
       child.on('error', reject).on('close', () => reject(new Error(`workerd has ended: ${this.log}`)))
     })
     return this

@@ -1,6 +1,8 @@
 /** Guests and members in Node, through real servers and transports. */
+
 import { setMaxListeners } from 'node:events'
 import { expect, it, onTestFinished } from 'vitest'
+import { freePort } from '../../scripts/port.js'
 import { ObservableValue } from '../../src/client/observable.js'
 import { guestAddress, type ServeOptions, serveGuests } from '../../src/guests/index.js'
 import type { ComityError } from '../../src/index.js'
@@ -19,7 +21,7 @@ import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
 const patiently = { timeout: 60_000, interval: 20 }
 
 async function startServer(options: Partial<SignalingServerOptions> = {}) {
-  const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0, ...options })
+  const server = await createSignalingServer({ port: await freePort(), host: '127.0.0.1', settleMs: 0, ...options })
   onTestFinished(() => server.close())
   return server
 }

@@ -1,5 +1,6 @@
-import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { createServer, type Socket } from 'node:net'
 import { describe, it, type TestContext, vi } from 'vitest'
+import { freePort } from '../../scripts/port.js'
 import type { Waiting } from '../../src/client/page/waiting/waiting.js'
 import type { NodeJoinOptions, Room } from '../../src/node/index.js'
 import { createNodeRooms } from '../../src/node/rooms.js'
@@ -25,13 +26,13 @@ async function serve({ onTestFinished }: TestContext, port = 0): Promise<string>
 async function hang({ onTestFinished }: TestContext) {
   const sockets: Socket[] = []
   const server = createServer((socket) => sockets.push(socket.on('error', () => {})))
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  const port = await freePort()
+  await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve))
   const close = () => {
     for (const socket of sockets) socket.destroy()
     return new Promise<void>((resolve) => server.close(() => resolve()))
   }
   onTestFinished(close)
-  const { port } = server.address() as AddressInfo
   return { url: `ws://127.0.0.1:${port}`, port, close }
 }
 

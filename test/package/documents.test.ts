@@ -1,4 +1,5 @@
 /** Kept Yjs documents with the installed package: its command as the keeper, and its entries in Chromium and in scripts. */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -9,6 +10,7 @@ import { type Browser, chromium } from '@playwright/test'
 import { build } from 'esbuild'
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'
 import { chromiumArgs } from '../../scripts/chromium.js'
+import { freePort } from '../../scripts/port.js'
 import { newSecret } from '../../src/shared/secret.js'
 import { testChromium } from '../chromium.js'
 import { everyNth, isThorough } from '../thorough.js'
@@ -172,8 +174,8 @@ it(
         provider.doc.destroy()
         console.log(found, keepers.length)
       }`
-    let keeper = await startKeeper('killed')
-    const { port } = new URL(keeper.line)
+    const port = String(await freePort())
+    let keeper = await startKeeper('killed', { port })
     const { child } = await start(project.folder, '--input-type=module', '--eval', rounds(keeper.line))
     for (let round = 0; round <= kills; round++) {
       const killed = once(keeper.child, 'close')
