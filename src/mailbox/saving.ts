@@ -17,6 +17,8 @@ import type { SavingStatus } from './status.js'
 
 /** Time between two looks while something is awaited, ms. No event tells that signaling has fallen silent. */
 const lookEvery = 250
+/** Other tabs learn of work that has been only in memory for this long, ms. Most writes end sooner, and need no second mark. */
+const tellTabsAfter = 500
 
 /** How far a server has the work of this page. */
 export interface Confirmation {
@@ -65,6 +67,8 @@ export class Saving {
   #hasWorked = false
   /** The last history that the page was in. */
   #history: string | undefined
+  /** Since when some work is only in this page's memory, ms of monotonic time. */
+  #inMemorySince: number | undefined
   #timer: Timer | undefined
 
   /** With `box`, the mailbox calls `look` after each change, and `worked` for each settled write. */
@@ -126,7 +130,7 @@ export class Saving {
     const isHolding = isWriting || isWithholding || this.#earlier.hasLeft
     const hasWork = isHolding || (server?.hasWork ?? true)
     this.#hasWorked ||= isHolding
-    this.#keepMark(connection.ended ? null : server, hasWork)
+    this.#keepMark(connection.ended ? null : server, hasWork, isWriting)
     const [{ current }, next] = [this.status, this.#describe(server, isWriting, isWithholding, hasWork)]
     if (connection.ended) {
       this.#timer?.cancel()
@@ -163,8 +167,11 @@ export class Saving {
     }
   }
 
-  #keepMark(server: Confirmation | null, hasWork: boolean): void {
+  #keepMark(server: Confirmation | null, hasWork: boolean, isWriting: boolean): void {
     const { connection, peerId } = this.#peer
+    const now = connection.clock.now().monotonic
+    this.#inMemorySince = isWriting || this.#hasVolatile ? (this.#inMemorySince ?? now) : undefined
+    const isInMemory = now >= (this.#inMemorySince ?? now) + tellTabsAfter
     const isLoaded = server !== null && server.stage !== 'loading'
     this.#history = connection.status?.history ?? this.#history
     this.#earlier.look(isLoaded && connection.status?.phase === 'ready')
@@ -173,14 +180,21 @@ export class Saving {
       this.#hasWorked = this.#hasVolatile = false
       this.#documents.clear()
       this.marks.clear()
-    } else if (this.#hasWorked) this.marks.set({ documents: [...this.#documents], peerId, history: this.#history })
+    } else if (this.#hasWorked)
+      this.marks.set({
+        documents: [...this.#documents],
+        peerId,
+        history: this.#history,
+        ...(isInMemory && { isInMemory }),
+      })
   }
 
   #describe(server: Confirmation | null, isWriting: boolean, isWithholding: boolean, hasWork: boolean): SavingStatus {
     const { connection, storage } = this.#peer
     const marks = this.marks
     const hasNoDisk = storage === 'memory' && (hasWork || this.#unmerged.length > 0)
-    const isInMemory = isWriting || hasNoDisk || (hasWork && (this.#hasVolatile || !marks.isStored))
+    const isInOtherTab = marks.others.some(({ mark, isOrphan }) => mark.isInMemory && !isOrphan)
+    const isInMemory = isWriting || isInOtherTab || hasNoDisk || (hasWork && (this.#hasVolatile || !marks.isStored))
     if (!server) return { state: isInMemory ? 'saving' : 'local' }
     const { stage, loss } = server
     const isSent = !hasWork && !this.#earlier.isDue && marks.others.length === 0

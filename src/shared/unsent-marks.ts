@@ -14,6 +14,8 @@ export interface Mark {
   /** The peer whose log has its writes, and the history of that log. */
   readonly peerId: string
   readonly history: string | undefined
+  /** Some of its work waits in its memory, so no other tab may say `local`. Release 0.12.0 ignores this. */
+  readonly isInMemory?: true
 }
 
 export interface StoredMarks {

@@ -42,6 +42,8 @@ export interface Claim {
   readonly storage: Storage
   /** The identity lock (L1). */
   readonly lock: HeldLock
+  /** An identity that was used later was not free, perhaps because its tab was still closing. */
+  readonly isOlder?: boolean
 }
 
 export interface TabContext {
@@ -70,7 +72,7 @@ export async function claimIdentity(options: TabContext, preferred: PeerId | nul
   for (const { peerId } of known) {
     if (peerId === preferred) continue
     const claim = await claimKnown(options, peerId, true)
-    if (claim) return claim
+    if (claim) return { ...claim, isOlder: peerId !== known[0]?.peerId }
   }
   for (let wanted = proposed; ; wanted = undefined) {
     const { peerId } = await identities.create(wanted)

@@ -148,8 +148,9 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       const hasFounded = settled.stored.lineage && settled.stored.lineage !== lineage
       if (hasFounded) this.#markNewcomer(false)
       const tokenFloor = Math.max(request.tokenFloor, await tab.identities.tokenFloor())
-      // A lone tab has claimed the log that was used last.
-      if (!request.partition || (this.#otherLogs && lineage && (await this.#isOnlyTab()))) this.#otherLogs = null
+      // A lone tab with the log that was used last has all that its browser has written.
+      const hasLastLog = lineage && !tab.claim.isOlder
+      if (!request.partition || (this.#otherLogs && hasLastLog && (await this.#isOnlyTab()))) this.#otherLogs = null
       this.#start(tab, request, settled, tokenFloor)
       return null
     })

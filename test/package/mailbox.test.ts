@@ -309,6 +309,23 @@ describe.skipIf(process.platform === 'win32')('a room with a mailbox', { timeout
     expect(await ben.page.evaluate(() => room.store.get('day'))).toMatchObject({ value: 'Monday' })
   })
 
+  it('[X8] a tab says saving while a decision waits in another tab', async () => {
+    const { ann, link } = await found()
+    await reach(ann, 'saved')
+    const other = await ann.page.context().newPage()
+    await other.goto(link)
+    await other.waitForFunction(() => 'saving' in window && saving.current.state === 'saved')
+    await server.kill()
+    await other.evaluate(() => room.store.set('title', 'Offline'))
+    await other.waitForFunction(() => saving.current.state === 'local')
+    await reach(ann, 'local')
+    await other.evaluate(() => void room.store.compareAndSet('seat', { revision: 0 }, 'Ann'))
+    await reach(ann, 'saving')
+    await server.start()
+    await reach(ann, 'saved')
+    expect(await ann.page.evaluate(() => room.store.get('seat'))).toMatchObject({ value: 'Ann' })
+  })
+
   it('[X8] the mark outlasts a killed browser, and the next visit sends no deleted password', async () => {
     const { ann, ben, link } = await found()
     const withOption = (name: string): string => link.replace('#', `&${name}=1#`)

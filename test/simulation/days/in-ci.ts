@@ -24,6 +24,11 @@ const days: readonly (DayOptions & { readonly seed: number })[] = [
   { defaults: '2027-02', drafts: true, seed: 41028 },
   // A returning page could carry the copy of a holder that is in a gap.
   { defaults: '2027-02', drafts: true, seed: 41044 },
+  // A tab opens while another is closing, and gets the older of their browser's two logs.
+  { defaults: '2027-02', drafts: true, seed: 41074 },
+  // A call waits in the memory of one of two tabs.
+  { defaults: '2027-02', drafts: true, seed: 41097 },
+  { defaults: '2027-02', drafts: true, seed: 41164 },
 ]
 
 /** Declares the days of one of those files, from 1. */
