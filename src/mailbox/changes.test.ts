@@ -68,10 +68,11 @@ describe('[X11] a room with changes', () => {
     const ann = await enter('ann')
     let most = 0
     for (let i = 0; i < 40; i++) {
+      await network.advance(1_100)
       await ann.set(`line/${i}`, photo(400))
-      await network.advance(i === 39 ? 1_000 : 1_100)
       most = Math.max(most, storage.copies.size)
     }
+    // After this a copy has just gone out, so the next one is due in 2 s.
     await ann.saved()
     await ann.set('last', 1)
     await network.advance(1_000)

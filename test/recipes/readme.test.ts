@@ -59,7 +59,8 @@ it('with the four options, a link opens the work of a person who has left', asyn
   const { network, done, until } = await planWitnessedTrip()
   const location = new URL('https://app.example.org/')
   const block = blockOf('README.md', 'createSecret')
-  const open = (join: unknown) => done(evaluate<Room>(block, { join, location, mailbox }, 'room'))
+  // Not in `done`: `createSecret` takes real time, in which an empty network can skip any virtual time.
+  const open = (join: unknown) => evaluate<Room>(block, { join, location, mailbox }, 'room')
   const ann = network.page('ann')
   const room = await open(ann.join)
   await done(room.store.set('city', 'Porto'))
