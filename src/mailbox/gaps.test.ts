@@ -154,6 +154,32 @@ describe('[X10] a lease is a lease', () => {
     expect(lock.state).toBe('held')
   })
 
+  it('the others have saved work in his gap, and his link to their leader is the last to work again', async () => {
+    const { ann, ben, people, doubles, network, done, gap, eachSecond } = await together(3)
+    const lock = await done(ben.room.locks.acquire('plan'))
+    const [{ ether } = expect.unreachable()] = doubles.rooms.values()
+    const writers = people.map(({ room }) => eachSecond((n) => room.store.set(room.user, n)))
+    await network.advance(2_000)
+    const isBack = gap('ben', 'offline', 2_500)
+    for (const { room } of people) ether.giveUp(room.peerId, ben.room.peerId)
+    await isBack
+    // The new link falls silent right after its greeting.
+    await done(
+      new Promise((resolve) => {
+        const stop = ben.room.members.subscribe((members) => {
+          if (!members.some(({ user, connected }) => user === 'ann' && connected)) return
+          ether.block(ann.room.peerId, ben.room.peerId, false)
+          resolve(stop())
+        })
+      }),
+    )
+    await network.advance(3_300)
+    ether.heal()
+    await network.advance(10_000)
+    const results = await Promise.all(writers.map((stop) => stop()))
+    expect([lock.state, results.flatMap(({ rejected }) => rejected)]).toEqual(['held', []])
+  })
+
   it("a holder's write is saving while her lease runs, and then reaches her disk", async () => {
     const { ben, network, done, timeOf, until } = await together(3)
     const lock = await done(ben.room.locks.acquire('plan'))

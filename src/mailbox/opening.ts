@@ -46,6 +46,8 @@ export interface OpeningEvents {
   answered(): void
   /** As in `Witness`. */
   isCutOff(): boolean
+  /** As in `VisitFacts`. */
+  awaitsLeader(): boolean
   /** The visit goes on from the box, beside a keeper that lacks the room. Never rejects. */
   handsOver(): Promise<void>
   readonly hasWitness: boolean
@@ -253,7 +255,8 @@ export class Opening implements VisitStart {
     if (!isValid()) return
     this.hasRoom ||= hasCopies
     const hasOnlyLog = !start.hasForked && this.hasRoom && !peer.hasOtherLogs
-    const step = this.#goingOn.decide(visitRules, { ...facts, now: this.#now, isBehind, hasOnlyLog })
+    const awaitsLeader = this.#events.awaitsLeader()
+    const step = this.#goingOn.decide(visitRules, { ...facts, now: this.#now, isBehind, hasOnlyLog, awaitsLeader })
     if (step === 'pass' || step === 'fork') this.#pass(read)
     if (step === 'fork') {
       start.hasForked = true

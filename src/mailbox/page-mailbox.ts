@@ -80,6 +80,7 @@ export class PageMailbox implements OpenMailbox {
       handsOver: () => this.#handOver.begin(),
       hasWitness: this.settings.witness,
       isCutOff: () => Boolean(this.#witness?.isCutOff),
+      awaitsLeader: () => Boolean(this.#witness?.awaitsLeader),
       begun: (hasSlept) => {
         this.#visits += 1
         this.#retryAt = this.#failures = 0

@@ -90,6 +90,14 @@ export class Witness {
     return this.#state === 'cut-off'
   }
 
+  /** As in `VisitFacts`. After a gap, the link to the leader can be the last one that works again. */
+  get awaitsLeader(): boolean {
+    const { shown } = this.#parts.surroundings()
+    const isHere = ({ peerId, role, connected }: MemberRecord): boolean =>
+      role === 'voter' && connected && shown.includes(peerId)
+    return this.#gate.keepsLease && this.#abroad.some(isHere)
+  }
+
   /** As in `OpenMailbox`. */
   get mayDraft(): boolean {
     return !knowsKeeper(this.#parts.surroundings()) && (this.#start.hasRoom || this.#mayFound)

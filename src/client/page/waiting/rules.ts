@@ -105,6 +105,8 @@ export interface VisitFacts {
   readonly isLast: boolean
   /** This browser has the room in one log, and the page has not asked for a fork in this visit. */
   readonly hasOnlyLog: boolean
+  /** A voter that signaling shows is connected, and a merge would end a hold or a decision whose lease still runs. */
+  readonly awaitsLeader?: boolean
 }
 
 /** `pass`: the visit goes on as without a mailbox, by `waitRules`. `fork` also passes. */
@@ -121,6 +123,7 @@ export const visitRules: readonly Rule<VisitFacts, VisitStep>[] = [
   { name: 'uncompared', when: (f) => f.isBehind === undefined, step: 'compare' },
   { name: 'last-visitor', when: (f) => passes(f) && f.isLast && f.hasOnlyLog, step: 'fork' },
   { name: 'no-later-copy', when: passes, step: 'pass' },
+  { name: 'leader-may-speak', when: (f) => f.awaitsLeader, step: 'wait' },
   { name: 'later-copy', when: (f) => f.isReadTrusted && (f.isLast || f.isLate), step: 'fork-copy' },
 ]
 
