@@ -330,8 +330,8 @@ describe('[X7][X10] a late pong is no outage', () => {
     await network.advance(40_000)
     const results = await Promise.all(writers.map((stop) => stop()))
     expect([lock.signal.aborted, resets, results.flatMap(({ rejected }) => rejected)]).toEqual([false, [], []])
-    // A follower's confirmation takes two round trips, so at 4 s its lock is unsure between two of them.
-    await until(() => lock.state === 'held', trip > 3_000 ? 10_000 : 0)
+    // A follower's confirmation takes two round trips, so its lock is unsure between two of them: at 3 s, for about 1 s.
+    await until(() => lock.state === 'held', trip > 3_000 ? 10_000 : 2_000)
     await until(() => people.every((one) => savingOf(one) === 'saved'))
   })
 })
