@@ -1,4 +1,4 @@
-/** Tells whether `dist` is the checked build of the present sources, so that the stages of the tests build once. */
+/** Tells whether `dist` is the build of the present sources, so that the tests and `npm run create` build once. */
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -6,20 +6,28 @@ import { dirname, join } from 'node:path'
 /** All that a build reads, as paths from the root of a checkout. */
 const inputs = ['src', 'scripts', 'package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json']
 
-const stampOf = (root: string): string => join(root, 'node_modules/.cache/comity/build-stamp')
+/** Both kinds of build write the same files. A checked one has also passed the checks of `build.ts`. */
+export type BuildKind = 'checked' | 'unchecked'
 
-/** True if no input and no file of `dist` has changed since the last stamped build of that checkout. */
-export function isBuilt(root: string): boolean {
-  const stamp = stampOf(root)
-  return existsSync(stamp) && readFileSync(stamp, 'utf8') === hashOf(root, inputs) + hashOf(root, ['dist'])
+const stampOf = (root: string, kind: BuildKind): string => join(root, `node_modules/.cache/comity/${kind}-build-stamp`)
+
+/**
+ * True if no input and no file of `dist` has changed since the last stamped build of that checkout. A checked build
+ * also counts as an unchecked one.
+ */
+export function isBuilt(root: string, kind: BuildKind = 'checked'): boolean {
+  const present = hashOf(root, inputs) + hashOf(root, ['dist'])
+  const stamps = [stampOf(root, 'checked'), stampOf(root, kind)]
+  return stamps.some((stamp) => existsSync(stamp) && readFileSync(stamp, 'utf8') === present)
 }
 
 /** Call it before a build, and its result after the build has passed. An edit between the two leaves `dist` stale. */
-export function beginStamp(root: string): () => void {
+export function beginStamp(root: string, kind: BuildKind = 'checked'): () => void {
+  const stamp = stampOf(root, kind)
   const sources = hashOf(root, inputs)
   return () => {
-    mkdirSync(dirname(stampOf(root)), { recursive: true })
-    writeFileSync(stampOf(root), sources + hashOf(root, ['dist']))
+    mkdirSync(dirname(stamp), { recursive: true })
+    writeFileSync(stamp, sources + hashOf(root, ['dist']))
   }
 }
 

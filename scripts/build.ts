@@ -1,7 +1,8 @@
 /**
  * Builds `dist/`: the sources one to one as ES modules with their types, and the worker as one file and as text. Fails
  * when the page's bundle holds what belongs to the worker, and prints the size of each part. With `--unchecked`, for an
- * installation from git, it does neither. With `--if-stale` it keeps a checked build of the present sources.
+ * installation from git, it does neither. With `--if-stale` it keeps a build of the present sources, which has to be
+ * a checked one unless `--unchecked` is given too.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -29,8 +30,9 @@ interface Size {
   readonly gzipped: number
 }
 
-if (process.argv.includes('--if-stale') && isBuilt(root)) process.exit()
-const stamp = beginStamp(root)
+const kind = process.argv.includes('--unchecked') ? 'unchecked' : 'checked'
+if (process.argv.includes('--if-stale') && isBuilt(root, kind)) process.exit()
+const stamp = beginStamp(root, kind)
 removeTree(dist)
 compile()
 writeModules(dist)
@@ -41,10 +43,8 @@ const worker = await writeWorker()
 await writeSimplePeer(dist)
 await writeInlined(dist)
 await slim(dist)
-if (!process.argv.includes('--unchecked')) {
-  await checkParts(worker)
-  stamp()
-}
+if (kind === 'checked') await checkParts(worker)
+stamp()
 
 async function checkParts(worker: string): Promise<void> {
   const sizes = [...(await pageSizes()), sizeOf('worker', worker)]

@@ -27,6 +27,17 @@ it('a build is stale after a change of a source or of dist, also one during the 
   expect(isBuilt(root)).toBe(false)
 })
 
+it('a checked build counts as an unchecked one, but not the reverse', () => {
+  const root = temporaryPath()
+  const kinds = () => [isBuilt(root, 'checked'), isBuilt(root, 'unchecked')]
+  beginStamp(root, 'unchecked')()
+  expect(kinds()).toEqual([false, true])
+  writeFileSync(join(root, 'package.json'), '{}')
+  expect(kinds()).toEqual([false, false])
+  beginStamp(root, 'checked')()
+  expect(kinds()).toEqual([true, true])
+})
+
 it('two callers under one lock build once', async () => {
   const built = join(temporaryPath(), 'built')
   let builds = 0

@@ -20,10 +20,17 @@ export function readOwnManifest(): OwnManifest {
   return JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8'))
 }
 
-/** Writes the tarball into `folder`, and returns its name. Builds a checkout first. Throws `UsageError` if npm fails. */
+/**
+ * Writes the tarball into `folder`, and returns its name. Builds a checkout first, unless its build is current. Throws
+ * `UsageError` if npm fails.
+ */
 export function packInto(folder: string): string {
   if (existsSync(join(packageRoot, 'scripts/build.ts')))
-    runNpm(['run', 'build', '--', '--unchecked'], packageRoot, 'Comity does not build: run npm ci in its checkout')
+    runNpm(
+      ['run', 'build', '--', '--unchecked', '--if-stale'],
+      packageRoot,
+      'Comity does not build: run npm ci in its checkout',
+    )
   const manifest = readOwnManifest()
   const tarball = `comity-${manifest.version}.tgz`
   const copy = mkdtempSync(join(tmpdir(), 'comity-create-'))
