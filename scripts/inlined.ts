@@ -1,6 +1,7 @@
 /**
  * Bundles small packages into the modules of `dist/` that export them. The import maps of released manuals have no
- * lines for those packages, and pages with such a map have to keep working.
+ * lines for those packages, and pages with such a map have to keep working. And the command that a Vite build prints
+ * has to work in a project that has installed only Comity.
  */
 import { appendFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -10,28 +11,41 @@ import { licensesOf } from './licenses.js'
 import { root } from './tree.js'
 
 /** Paths in `dist/`. Such a module imports only packages, since the bundle would get a copy of any other module. */
-const inlined: readonly string[] = ['mailbox/fflate.js', 'reducer/game/sha256.js', 'signaling/transport/sha256.js']
+const inlined = {
+  browser: ['mailbox/fflate.js', 'reducer/game/sha256.js', 'signaling/transport/sha256.js'],
+  node: ['command/serve/send.js'],
+} as const
+
+const notice = '/*! Bundled packages: comity/dist/THIRD-PARTY-LICENSES.txt */'
+/** A package in CommonJS requires Node's own modules. The brackets keep `run.mjs` from replacing the address. */
+const ownRequire = "import { createRequire } from 'node:module'\nconst require = createRequire(import.meta['url'])"
 
 /** Writes each bundle over its module, and adds the licences to those of the worker. */
 export async function writeInlined(dist: string): Promise<void> {
+  await writeFor('browser', dist)
+  await writeFor('node', dist)
+}
+
+async function writeFor(platform: keyof typeof inlined, dist: string): Promise<void> {
+  const files = inlined[platform]
   const { metafile } = await build({
     absWorkingDir: root,
-    entryPoints: inlined.map((file) => join(dist, file)),
+    entryPoints: files.map((file) => join(dist, file)),
     outbase: dist,
     outdir: dist,
     allowOverwrite: true,
     bundle: true,
     metafile: true,
-    platform: 'browser',
+    platform,
     format: 'esm',
     target: 'es2022',
     // A linked `node_modules` lies anywhere on the machine, and the bundle names its inputs.
     preserveSymlinks: true,
     legalComments: 'none',
-    banner: { js: '/*! Bundled packages: comity/dist/THIRD-PARTY-LICENSES.txt */' },
+    banner: { js: platform === 'node' ? `${notice}\n${ownRequire}` : notice },
     logLevel: 'error',
   })
   const inputs = Object.keys(metafile.inputs).map((path) => normalizePath(resolve(root, path)))
-  const heading = `\n${inlined.join(', ')} contain code of the packages below.\n\n`
+  const heading = `\nThe packages below are bundled in ${files.join(', ')}.\n\n`
   appendFileSync(join(dist, 'THIRD-PARTY-LICENSES.txt'), heading + licensesOf(inputs))
 }

@@ -300,6 +300,13 @@ export const layers: readonly Layer[] = [
     packages: ['node:crypto', 'node:events'],
   },
   {
+    name: 'vite',
+    files: ['vite/**'],
+    may: ['signaling/server/server.ts'],
+    mayTypes: [],
+    packages: ['node:', 'vite'],
+  },
+  {
     name: 'command',
     files: ['command/**'],
     may: [

@@ -34,7 +34,7 @@ export async function buildProgram(entry: URL = new URL('./bin.ts', import.meta.
     platform: 'node',
     format: 'esm',
     // Exists only in a build: no browser worker is started here.
-    external: ['*worker-source.js', 'lmdb', 'node-datachannel', 'qr', 'selfsigned', 'send'],
+    external: ['*worker-source.js', 'lmdb', 'node-datachannel', 'qr', 'selfsigned'],
     // ws is CommonJS and requires Node's own modules.
     banner: { js: "const require = (await import('node:module')).createRequire(import.meta.url)" },
   })

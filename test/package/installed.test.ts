@@ -42,6 +42,7 @@ it.each([
   'comity/testing',
   'comity/node',
   'comity/guests',
+  'comity/vite',
 ])('%s can be imported in Node', async (name) => {
   const imported = await consumer.node(
     `const module = await import('${name}'); console.log(Object.keys(module).length)`,

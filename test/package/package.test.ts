@@ -111,7 +111,8 @@ describe('the tarball', () => {
     })
     const imports = Object.values(metafile.outputs).flatMap(({ imports }) => imports.map(({ path }) => path))
     const loaded = imports.filter((path) => !path.startsWith('node:')).map((path) => /^(@.+?\/)?[^/]+/.exec(path)?.[0])
-    expect(new Set(Object.keys({ ...dependencies, ...peerDependencies }))).toEqual(new Set(loaded))
+    // Vite loads the plugin, which imports only its types.
+    expect(new Set(Object.keys({ ...dependencies, ...peerDependencies }))).toEqual(new Set([...loaded, 'vite']))
     for (const range of Object.values(dependencies)) expect(range).toMatch(/^\^/)
   })
 
@@ -131,7 +132,7 @@ describe('the tarball', () => {
   })
 
   it('has modules whose characters have the lines and columns of the sources', () => {
-    const bundled = /^dist\/worker\.js$|worker-source\.js$|\/(simple-peer|sha256|fflate)\.js$/
+    const bundled = /^dist\/worker\.js$|worker-source\.js$|\/(simple-peer|sha256|fflate|send)\.js$/
     const moved = files.filter((file) => {
       if (!file.endsWith('.js') || bundled.test(file)) return false
       const source = readFileSync(join(root, file.replace(/^dist(.*?)(\.copy|\.mailbox)?\.js$/, 'src$1.ts')), 'utf8')

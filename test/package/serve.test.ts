@@ -65,9 +65,9 @@ it(
     const args = ['serve', 'dist', '--host', '127.0.0.1', '--state', '']
     const { status, text } = await project.try(project.own('comity'), ...args)
     expect(status).toBe(1)
-    expect(text).toContain('run `npm install --save-dev send selfsigned qr`\n')
+    expect(text).toContain('run `npm install --save-dev selfsigned qr`\n')
 
-    await project.install('--save-dev', 'send', 'selfsigned', 'qr')
+    await project.install('--save-dev', 'selfsigned', 'qr')
     const url = `${await start(project.folder, project.own('comity'), ...args)}?pages=2&signaling=/signal`
     for (const page of [await open(url), await open(url)]) await expectPage(page).toHaveTitle('tally 10', patience)
   },

@@ -4,7 +4,7 @@ import { realpath, stat } from 'node:fs/promises'
 import { type IncomingMessage, type RequestListener, type ServerResponse, STATUS_CODES } from 'node:http'
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { GzipSender } from './gzip.js'
-import { loadPackage } from './packages.js'
+import { send } from './send.js'
 
 /**
  * The types of the files that Unity builds with `.br` or `.gz` appended, and that the browser has to unpack. Any other
@@ -24,7 +24,6 @@ const encodings = { '.br': 'br', '.gz': 'gzip' }
  * files that are compressed at once.
  */
 export async function serveFiles(directory: string, gzipStreams?: number): Promise<RequestListener> {
-  const { default: send } = await loadPackage('send')
   const gzip = new GzipSender(gzipStreams)
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     if (request.method !== 'GET' && request.method !== 'HEAD') return end(response, 405, { allow: 'GET, HEAD' })

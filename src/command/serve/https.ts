@@ -1,6 +1,6 @@
 /** The https server of `comity serve`, which redirects plain http, and which no silent socket keeps busy or alive. */
 import { X509Certificate } from 'node:crypto'
-import { createServer } from 'node:http'
+import { createServer, type Server as HttpServer } from 'node:http'
 import { Server } from 'node:https'
 import type { Duplex } from 'node:stream'
 import { pendingMs } from '../../signaling/server/pending-sockets.js'
@@ -53,4 +53,9 @@ class SiteServer extends Server {
 /** A server that does not listen yet. `names`: the hosts that the command prints, which a redirect may lead to. */
 export function createHttps(certificate: Certificate, names: readonly string[] = []): Server {
   return new SiteServer(certificate, names)
+}
+
+/** The server of `--http`, which has no TLS. It does not listen yet. */
+export function createHttp(): HttpServer {
+  return createServer().setTimeout(silentMs)
 }

@@ -5,7 +5,6 @@ import { UsageError } from '../mistake.js'
 
 /** `since`: major and minor of the oldest version that is accepted. */
 const packages = {
-  send: { since: [1, 2], load: () => import('send') },
   selfsigned: { since: [5, 5], load: () => import('selfsigned') },
   qr: { since: [0, 7], load: () => import('qr') },
 } as const

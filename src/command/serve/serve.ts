@@ -16,21 +16,27 @@ import {
 } from './certificate.js'
 import { namesToPrint } from './certificate-names.js'
 import { isServed, serveFiles } from './files.js'
-import { createHttps } from './https.js'
+import { createHttp, createHttps } from './https.js'
 import { requirePackages } from './packages.js'
 
-const flags = { cert: { type: 'string' }, key: { type: 'string' }, ...signalFlags } as const
+const flags = { http: { type: 'boolean' }, cert: { type: 'string' }, key: { type: 'string' }, ...signalFlags } as const
 
 const help = `comity serve DIRECTORY [options]
 
 Serves the files of DIRECTORY and a signaling server at /signal, over https on one port.
 A navigation to a path without a file gets index.html, and plain http is redirected.
-Prints the address and its QR code. Needs the packages send, selfsigned and qr.
+Prints the address and its QR code. Needs the packages selfsigned and qr, except with --http.
 GET /healthz tells that it runs. GET /metrics answers only on loopback.
 
+  --http               serves plain http: for this machine, and for a host or
+                       proxy that adds https
   --cert FILE          a certificate in PEM, with its chain       default a self-signed one,
   --key FILE           its private key in PEM                     kept for the next start
 ${flagsHelp('/signal')}`
+
+const plainNotice = `Browsers run Comity over http only on localhost. For other devices, put a host or proxy with https
+in front and add --trust-proxy 1, or leave out --http for a self-signed certificate.
+`
 
 /** Runs the server until the process gets SIGINT or SIGTERM. Resolves once it listens. */
 export async function serve(args: readonly string[]): Promise<void> {
@@ -40,10 +46,12 @@ export async function serve(args: readonly string[]): Promise<void> {
     return
   }
   const directory = readDirectory(positionals)
+  if (given.http && (given.cert ?? given.key) !== undefined)
+    throw new UsageError('--http: expected no --cert and no --key, which are for https')
   if ((given.cert === undefined) !== (given.key === undefined))
     throw new UsageError('--cert and --key: expected both or neither')
   const named = given.cert === undefined ? null : await readCertificate(given.cert, given.key ?? '')
-  await requirePackages(named ? ['send', 'qr'] : ['send', 'selfsigned', 'qr'])
+  if (!given.http) await requirePackages(named ? ['qr'] : ['selfsigned', 'qr'])
   const warn = warnAs('serve')
   const options = await readServerOptions(given, warn, 'serve')
   await refuseToPublish(directory, {
@@ -55,14 +63,20 @@ export async function serve(args: readonly string[]): Promise<void> {
     'the key of tokens': given['token-key-file'],
     'the TURN secret': given['turn-secret-file'] ?? readEnvironment()['TURN_SECRET_FILE'],
   })
+  if (!existsSync(join(directory, 'index.html'))) warn(`${directory} has no index.html, so the address shows no page`)
+  const onRequest = await serveFiles(directory)
+  if (given.http) {
+    const { url } = await runServer(options, { https: createHttp(), onRequest })
+    process.stdout.write(`http://${new URL(url).host}/\n\n${plainNotice}`)
+    return
+  }
   const addresses = addressesOf(options.host)
   const leaf = named && new X509Certificate(named.cert)
   if (leaf) warnOfDates(leaf, warn)
   const names = leaf ? namesToPrint(leaf, addresses, warn) : addresses
   const https = createHttps(named ?? (await keptCertificate(keptCertificateFile(), addresses, warn)), names)
-  const server = await runServer(options, { https, onRequest: await serveFiles(directory) })
+  const server = await runServer(options, { https, onRequest })
   const port = Number(new URL(server.url).port || 443)
-  if (!existsSync(join(directory, 'index.html'))) warn(`${directory} has no index.html, so the address shows no page`)
   const description = await describeAddresses(names, port, process.stdout.isTTY)
   process.stdout.write(description + (named ? dnsNotice(names, addresses) : ownCertificateNotice))
 }

@@ -495,7 +495,7 @@ class WebSocketSignalingServer implements SignalingServer {
     return http.on('connection', (socket) => this.#onSocket(socket))
   }
 
-  #shareWith({ https, onRequest }: Site): HttpsServer {
+  #shareWith({ https, onRequest }: Site): HttpsServer | Server {
     return https.on('request', (request, response) => {
       const path = pathOf(request)
       const isOwn = path === this.#path || path === '/healthz' || (path === '/metrics' && isFromThisMachine(request))

@@ -1,10 +1,10 @@
 /** A web site that shares its port with a signaling server, as that of `comity serve` does. */
-import type { IncomingHttpHeaders, RequestListener } from 'node:http'
-import type { Server } from 'node:https'
+import type { IncomingHttpHeaders, RequestListener, Server } from 'node:http'
+import type { Server as HttpsServer } from 'node:https'
 
 export interface Site {
-  /** Does not listen yet. It limits its silent sockets itself. */
-  readonly https: Server
+  /** Does not listen yet. It limits its silent sockets itself. With `comity serve --http` it has no TLS. */
+  readonly https: HttpsServer | Server
   /** Gets each request that is not for the signaling path, for `/healthz`, or for `/metrics` from this machine. */
   readonly onRequest: RequestListener
 }

@@ -1,0 +1,37 @@
+/** `comity/vite`: a plugin that gives a Vite app its server, and prepares its build. */
+import type { Plugin } from 'vite'
+import { commandHooks } from './command.js'
+import { preloadHooks } from './preload.js'
+import { serverHooks } from './server.js'
+
+export interface ComityPluginOptions {
+  /** False: a build does not print the command that serves it, as in an app that meets elsewhere. Default: true. */
+  printCommand?: boolean
+}
+
+/**
+ * The plugin for `plugins` of a Vite config.
+ *
+ * - `vite dev` and `vite preview` answer `/signal`, and keep mailboxes in the folder `.mailbox` of the project. They
+ *   leave that path alone if the app's own `proxy` takes it, and in middleware mode.
+ * - A build preloads the chunks that `join` needs.
+ * - A build ends with the command that serves it, unless it has `watch` or `printCommand` is false. Pass
+ *   `{ printCommand: false }` if the built pages use another server, or if the app prints its own closing words.
+ *
+ * Throws `TypeError` for an unknown option or a value of the wrong type.
+ */
+export function comity(options: ComityPluginOptions = {}): Plugin {
+  const { printCommand } = readOptions(options)
+  return { name: 'comity', ...serverHooks(), ...preloadHooks(), ...(printCommand && commandHooks()) }
+}
+
+function readOptions(options: ComityPluginOptions): Required<ComityPluginOptions> {
+  if (typeof options !== 'object' || options === null)
+    throw new TypeError(`comity(): expected an object of options, got ${options === null ? null : typeof options}`)
+  const { printCommand = true, ...others } = options
+  const [unknown] = Object.keys(others)
+  if (unknown !== undefined) throw new TypeError(`${unknown}: comity() has no such option, only printCommand`)
+  if (typeof printCommand !== 'boolean')
+    throw new TypeError(`printCommand: expected a boolean, got ${typeof printCommand}`)
+  return { printCommand }
+}
