@@ -1,19 +1,19 @@
 /** What Comity may weigh, and the compressor that weighs it. */
 import { gzip } from 'pako'
 
-/** A budget is the size in release 0.12.0 plus 2 %, which all changes until the next release share. */
+/** A budget is the size in release 0.13.0 plus 2 %, which all changes until the next release share. */
 const budgetFor = (released: number): number => Math.floor(released * 1.02)
 
 /** Bytes after gzip. On a slow phone line (1.6 Mbit/s), 200,000 bytes take one second. */
 export const budgets = {
   /** What an app with one lock downloads until it holds that lock. */
-  firstLock: { 'among tabs': budgetFor(205_125), 'with signaling': budgetFor(228_783) },
+  firstLock: { 'among tabs': budgetFor(208_318), 'with signaling': budgetFor(232_034) },
   /** The worker's code that no lock waits for. */
-  secondScript: budgetFor(48_523),
+  secondScript: budgetFor(49_357),
   /** What an app with a store, a secret, signaling and a mailbox downloads. */
-  storeApp: budgetFor(309_148),
+  storeApp: budgetFor(314_449),
   /** What a guest with one observable downloads. */
-  guest: budgetFor(37_263),
+  guest: budgetFor(37_325),
 } as const
 
 /** The sum of the files' bytes after gzip. pako is pinned, while the result of `node:zlib` depends on the build of Node. */
