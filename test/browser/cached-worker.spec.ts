@@ -1,7 +1,7 @@
 /** A page and a `worker.js` from different deployments, as a cache leaves them. */
 import { bridgeVersion } from '../../src/contract/protocol.js'
 import { bridgeVersionOf } from '../released/bridge.js'
-import { isBefore, releaseNames } from '../released/builds.js'
+import { isDue, isInHistory, releasesFrom } from '../released/builds.js'
 import { expect, type Tab, test, unless } from './kit.js'
 import { loadBuild } from './released.js'
 
@@ -27,9 +27,13 @@ function visit({ page }: Tab, name: string, script: string): Promise<unknown> {
   )
 }
 
-for (const release of releaseNames.filter((one) => !isBefore(one, '0.5.0'))) {
+const releases = releasesFrom('0.5.0')
+/** The previous release may have today's messages, and then only an older one shows the refusal. */
+const lastUnfit = releases.filter((one) => isInHistory(one) && bridgeVersionOf(one) !== bridgeVersion).at(-1)
+
+for (const release of releases) {
   const title = `with a page or a worker of ${release}, join works or says what to do, and the room keeps its data`
-  test(title, unless(release === releaseNames.at(-1)), async ({ meet }) => {
+  test(title, unless(isDue(release) || release === lastUnfit), async ({ meet }) => {
     const meadow = await meet('one browser')
     const tab = await meadow.open((tab) => loadBuild(tab, release))
     const [old, present] = [`/released/${release}/worker.js`, '/worker.js']
