@@ -5,12 +5,15 @@
 import { writeFileSync } from 'node:fs'
 import process from 'node:process'
 import type { Ballots } from '../../src/machine/ballot/state.js'
-import { keptFor, rememberedMax } from '../../src/machine/barrier/limits.js'
+import { barrier } from '../../src/machine/barrier/barrier.js'
+import type { Cast } from '../../src/machine/barrier/commands.js'
+import { keptFor, recentRounds, rememberedMax } from '../../src/machine/barrier/limits.js'
 import type { Command, SessionId } from '../../src/machine/command.js'
 import { applyEntry, createMachine, encodeMachine } from '../../src/machine/machine.js'
 import { claimsOf, registered } from '../../src/machine/registry.js'
 import type { CarriedChange, FenceCheck } from '../../src/machine/store/command.js'
 import { acquire, lock, permits, put, release, roomOf, swap, transaction } from '../../src/machine/test-script.js'
+import { openRound, type Round } from '../../src/shared/round.js'
 import { encodeValue } from '../../src/shared/value.js'
 import { digestOf, type Recording } from './recording.js'
 
@@ -22,6 +25,8 @@ type Options<T extends Command['type']> = Partial<Extract<Command, { type: T }>>
 const snapshotEvery = 16
 /** The lease of every request, ms: a room's default. */
 const lease = 10_000
+/** The options of a barrier with lasting votes. */
+const lasting = { parties: 2, share: null, timeout: null, stages: [], count: 'users', lasting: true } as const
 
 const version = process.argv[2]
 if (!/^\d+\.\d+\.\d+$/.test(version ?? '')) throw new Error('usage: test/released/record.ts VERSION, such as 0.2.0')
@@ -471,6 +476,72 @@ function keptSeats(): void {
   wait('ann', 'kept for long')
 }
 
+/** Lasting votes: they outlive their pages, are sent again, are taken back, and time out. */
+function lastingVotes(): void {
+  const name = 'lasting'
+  const vote = (peer: Peer, call: string, cast: Partial<Cast> = {}, options: Options<'barrier.wait'> = {}): number =>
+    send(peer, {
+      ...{ type: 'barrier.wait', name, ...lasting, value: encodeValue(call), ...options },
+      cast: { call, withdrawn: [], ...cast },
+    })
+  const first = roundOf(name)
+  vote('ann', 'a1', { round: first })
+  vote('bob', 'b1')
+  script.close('ann', lives.ann)
+  script.expire(sessions.bob, 6 * lease)
+  pass(keptFor)
+  marked.add(script.index)
+  for (const peer of ['ann', 'bob'] as const) openAs(peer, 'zoe')
+  vote('cid', 'c1', { round: first })
+  for (const call of ['a1', 'a2']) vote('ann', call, { round: first })
+  vote('dan', 'd1', { round: first })
+
+  vote('ann', 'a3')
+  for (const barrier of [name, 'unknown']) send('bob', { type: 'barrier.withdraw', name: barrier, call: 'a3' })
+  vote('ann', 'a3')
+  vote('ann', 'a4')
+  vote('ann', 'a5', { withdrawn: ['a4'] })
+  marked.add(script.index)
+  const request = send('dan', { type: 'barrier.join', name, ...lasting, lease })
+  send('dan', { type: 'barrier.arrive', request, phase: 2 })
+  send('dan', { type: 'barrier.release', request })
+  const { lasting: _, ...passing } = lasting
+  for (const options of [passing, lasting]) send('dan', { type: 'barrier.wait', name, ...options })
+
+  // Dan's only round stays, although it is no longer a recent one.
+  vote('dan', 'd2')
+  for (let i = 0; i <= recentRounds; i++) for (const peer of ['ann', 'cid'] as const) vote(peer, `${peer} ${i}`)
+  vote('dan', 'd2')
+  vote('cid', 'c1', { round: first })
+
+  for (let i = 0; i < 2; i++) {
+    vote('ann', 'a6', {}, { name: 'lasting until the time-out', timeout: 1_000 })
+    pass(1_000)
+  }
+}
+
+/** The rounds of another history: one that has passed, the same again, one with other votes, and an open one. */
+function carriedRounds(): void {
+  const name = 'carried'
+  const carry = (round: Round, votes: Record<string, string>, more: { seed?: number; withdrawn?: string[] }): void => {
+    const values = Object.entries(votes).map(([name, call]) => ({ name, value: encodeValue(call) }))
+    const [arrived, calls] = [Object.keys(votes), Object.values(votes).map((call) => [call])]
+    const record = { ...round, arrived, missing: [], values, calls, withdrawn: [], ...more }
+    send('dan', { type: 'barrier.carry', name, ...lasting, round: record })
+  }
+  const first = roundOf(name)
+  for (let i = 0; i < 2; i++) carry(first, { max: 'c1', zoe: 'a1' }, { seed: 7 })
+  carry(roundOf(name), { zoe: 'a2' }, {})
+  carry(roundOf(name), { max: 'c2', zoe: 'b2' }, { seed: 8 })
+  carry(roundOf(name), { max: 'c3' }, {})
+  carry(roundOf(name), { zoe: 'a3' }, { withdrawn: ['c3'] })
+  marked.add(script.index)
+}
+
+function roundOf(name: string): Round {
+  return openRound(barrier.in(script.state).get(name))
+}
+
 /** One more barrier than a room remembers. It comes last, since each later snapshot has them all. */
 function remembered(): void {
   const alone = { parties: 1, share: null, timeout: null, stages: [], count: 'users' } as const
@@ -480,6 +551,7 @@ function remembered(): void {
 store('before/')
 for (const story of [locks, barriers, elections, ballots, queues, retries, calendars, carries]) story()
 for (const story of [users, barriersOfUsers, ballotsOfUsers, keptSeats, narrowWrites]) story()
+for (const story of [lastingVotes, carriedRounds]) story()
 script.apply({ type: 'fork', epoch: 1, forkId: 'fork', seconds: 1_000_000, members: 2 })
 store('after/')
 remembered()

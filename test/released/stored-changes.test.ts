@@ -10,7 +10,7 @@ import { baseIn, type Copies, photo, type RecordedChanges, Trip } from './stored
 
 const { ComityProvider, observeMailbox } = todaysPages
 
-describe.each(['0.12.0'])('the box of %s', (release) => {
+describe.each(['0.12.0', '0.13.0'])('the box of %s', (release) => {
   const file = new URL(`changes-${release}.json.gz`, import.meta.url)
   const recorded: RecordedChanges = JSON.parse(gunzipSync(readFileSync(file)).toString())
 
@@ -40,7 +40,8 @@ describe.each(['0.12.0'])('the box of %s', (release) => {
   }
 
   it('[X11] has layers, which give a newcomer the whole room, and whose base bears its change', async () => {
-    expect(await open(recorded.layers)).toMatchObject([{ base: null }, { base: baseIn(recorded.layers).split('/')[1] }])
+    const bases = (await open(recorded.layers)).map((one) => Object(one).base)
+    expect([bases[0], new Set(bases.slice(1))]).toEqual([null, new Set([baseIn(recorded.layers).split('/')[1]])])
     const { reasons, copies } = await visitTwice(recorded.layers)
     expect([reasons, baseIn(copies)]).toEqual([[undefined, undefined], baseIn(recorded.layers)])
   })

@@ -33,6 +33,21 @@ export interface RecordedChanges {
   readonly tornNote: Copies
 }
 
+export interface RecordedLasting {
+  readonly secret: string
+  /** That of the first phase of the barrier `match`, which has passed with Ann's rock and Ben's paper. */
+  readonly seed: number
+  /** A private room with `title`, Ann's `seat`, and her scissors in the second phase. */
+  readonly voted: Copies
+  /** Another history of that room, with Ben's rock in place of her scissors. */
+  readonly apart: Copies
+  /** A history of 0.12.0 from before the first vote, with Cat's `seat` and `more`. It has the highest generation. */
+  readonly ofOlder: Copies
+}
+
+/** The options of the recorded barrier with lasting votes. */
+export const match = { parties: 2, count: 'users', timeout: Infinity, lasting: true } as const
+
 /** Large enough for changes. It repeats 3,000 bytes, so its copy is small and can still be a base. */
 export const photo = new Uint8Array(
   Buffer.alloc(40_000, createHash('shake256', { outputLength: 3_000 }).update('photo').digest()),
@@ -83,7 +98,7 @@ export class Trip {
     void Promise.allSettled([promise]).then(() => {
       isSettled = true
     })
-    await this.#until(() => isSettled)
+    await this.until(() => isSettled)
     return promise
   }
 
@@ -103,17 +118,18 @@ export class Trip {
   /** Resolves when the room is ready. `end` waits until the box has the page's work, and then kills the page. */
   async enter(user: string): Promise<{ room: Room; end(): Promise<void> }> {
     const { room, page } = await this.open(user)
-    await this.#until(() => room.status === 'ready')
+    await this.until(() => room.status === 'ready')
     const end = async (): Promise<void> => {
       await this.network.settle()
-      await this.#until(() => room.unsaved.current === 0 && this.#code.observeMailbox(room).current.state === 'current')
+      await this.until(() => room.unsaved.current === 0 && this.#code.observeMailbox(room).current.state === 'current')
       page.crash()
       await this.network.advance(3_000)
     }
     return { room, end }
   }
 
-  async #until(holds: () => boolean): Promise<void> {
+  /** Lets virtual time pass until that holds. */
+  async until(holds: () => boolean): Promise<void> {
     for (let waited = 0; !holds(); waited += 20) {
       if (waited > stepWithin) throw new Error(`not within ${stepWithin} ms: ${holds}`)
       await this.network.advance(20)
