@@ -40,7 +40,8 @@ interface Outcome {
 
 /** As `mixTree`, with the changes that the recipes of older releases need. */
 async function mix(release: Release, paths: readonly string[], folder: string): Promise<string> {
-  const tree = await mixTree(release, paths, folder)
+  // From 0.7.0 on, tests of the recipes import files of their own release's starters.
+  const tree = await mixTree(release, isBefore(release, '0.7.0') ? paths : [...paths, 'starter'], folder)
   if (isBefore(release, '0.6.0')) {
     // A test of the recipes imports this private module, from the place that it had in those releases.
     await writeFile(join(tree, 'src/client/page/ice-servers.ts'), "export * from './network/ice-servers.js'\n")
