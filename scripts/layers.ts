@@ -171,6 +171,13 @@ export const layers: readonly Layer[] = [
     packages: [],
   },
   {
+    name: 'app',
+    files: ['app/**'],
+    may: [...clientForEntries, 'mailbox/index.ts', 'shared/**'],
+    mayTypes: [],
+    packages: [],
+  },
+  {
     name: 'simulation',
     files: ['simulation/**'],
     // Everything but the glue of a client in a worker, and what needs a browser: doubles stand in for that.

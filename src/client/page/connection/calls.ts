@@ -52,6 +52,8 @@ interface WaitingCall {
 export interface Gate {
   /** True while the page may be cut off, so that nothing that it holds is certain. */
   readonly isClosed: boolean
+  /** True while a call waits here. */
+  readonly isWaiting: boolean
   /** True if a call on one of these keys waits for the end of a draft. */
   keeps(keys: readonly string[]): boolean
   /** Throws `NoQuorumError` if the command would wait. */

@@ -1,0 +1,46 @@
+/** The tabs of a browser are one person. This makes one of them another, so that a developer can play both sides. */
+import type { AnyRoom } from '../opened.js'
+import { becomeAnotherInTab } from '../person.js'
+import type { Words } from '../words.js'
+import { button, element, fill, isOnThisComputer, live } from './dom.js'
+
+function isInOtherTab(room: AnyRoom): boolean {
+  const own = room.members.current.find(({ self }) => self)
+  // The log of a closed tab may run in this page's worker, over a link in memory.
+  const tabs = room.members.current.filter(({ self, connected, link }) => !self && connected && link !== 'memory')
+  return tabs.some(({ browserId, user }) => browserId === own?.browserId && user === room.user)
+}
+
+/** Changes this tab if the person stays in another one, and else opens a new tab. Returns why that has failed, or ''. */
+export function openAsAnother(room: AnyRoom, address: string, words: Words): string {
+  const undo = becomeAnotherInTab(address)
+  if (!undo) return words.noStorage
+  if (isInOtherTab(room)) {
+    location.reload()
+    return ''
+  }
+  // The new tab begins with a copy of this tab's `sessionStorage`.
+  const tab = window.open(location.href)
+  undo()
+  if (!tab) return words.noNewTab
+  tab.opener = null
+  return ''
+}
+
+/** Offers it unasked while a second tab is open on a developer's computer. An app's users find it in the menu. */
+export function offerAnother(room: AnyRoom, address: string, words: Words, parent: HTMLElement): void {
+  if (!isOnThisComputer()) return
+  const problem = live('p', 'alert', 'warning')
+  const open = button(words.anotherPerson, () => {
+    problem.textContent = openAsAnother(room, address, words)
+  })
+  const offer = element(
+    'div',
+    'notice',
+    element('div', 'line wrap', element('p', '', words.sameInOtherTab), open),
+    problem,
+  )
+  room.members.subscribe(() => {
+    if (isInOtherTab(room) !== Boolean(offer.parentNode)) fill(parent, isInOtherTab(room) && offer)
+  })
+}

@@ -1,0 +1,33 @@
+/** The panel with the invite link. */
+import type { Words } from '../words.js'
+import { button, element, field, isOnThisComputer, live } from './dom.js'
+
+/** `hasSignaling`: without it only tabs of one browser meet. */
+export function invitePanel(words: Words, link: string, hasSignaling: boolean): HTMLElement {
+  const input = Object.assign(element('input'), { readOnly: true, value: link, onfocus: () => input.select() })
+  const hint = live('p', 'status', 'quiet')
+  hint.textContent = !hasSignaling ? words.tabsHint : isOnThisComputer() ? words.localhostHint : words.inviteHint
+  async function copy(): Promise<void> {
+    try {
+      await navigator.clipboard.writeText(link)
+      hint.textContent = words.copied
+    } catch {
+      input.focus()
+      hint.textContent = words.notCopied
+    }
+  }
+  // A person who closes the system's sheet has chosen not to share.
+  const share = (): unknown =>
+    navigator.share({ url: link }).catch(({ name }) => (name === 'AbortError' ? undefined : copy()))
+  const form = field(
+    words.inviteLink,
+    input,
+    button(words.copy, copy),
+    'share' in navigator && button(words.share, share),
+  )
+  form.onsubmit = (event) => {
+    event.preventDefault()
+    void copy()
+  }
+  return element('div', 'stack', form, hint)
+}

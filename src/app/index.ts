@@ -1,0 +1,7 @@
+/** `comity/app`: one call opens the room of the page's address. See docs/reference/app.md. */
+export { inviteLink, nameRoom, openRoom } from './open.js'
+export type { OpenRoomOptions } from './options.js'
+export { observePeople, type People, type Person } from './people.js'
+export type { AskName, NameAnswer } from './person.js'
+export { type Cause, observeSummary, type Summary } from './summary.js'
+export type { Words } from './words.js'

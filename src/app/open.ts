@@ -1,0 +1,137 @@
+/** `openRoom`: the calls of a page for one room share a visit, which ends when their last handle has left. */
+import { whenAborted } from '../client/aborted.js'
+import { typeOf } from '../client/arguments.js'
+import { installed, join } from '../client/join.js'
+import { checkRoomName } from '../client/options.js'
+import type { PageRooms } from '../client/page-rooms.js'
+import type { Room } from '../client/room.js'
+import type { DeclaredPresence, DeclaredState, Given } from '../shared/register.js'
+import type { Storable, Value } from '../shared/value.js'
+import { linkTo } from './address.js'
+import { type Opened, openedOf } from './opened.js'
+import { checkOptions, type Opening, type OpenRoomOptions } from './options.js'
+import { findRoom, remember } from './rooms.js'
+import { Visit } from './visit.js'
+
+/** The longest title in the list of rooms, code units: two lines on a phone. */
+const titleMax = 80
+
+interface Shared {
+  readonly visit: Visit
+  /** The browser's page, or one of `comity/testing`. */
+  readonly page: Pick<PageRooms, 'join'>
+  /** Undefined for the room of the address. */
+  readonly secret: unknown
+  /** The calls that are under way, and their handles that have not left. */
+  uses: number
+}
+
+const ofBrowser = { join } as Pick<PageRooms, 'join'>
+const visits = /* @__PURE__ */ new Set<Shared>()
+
+/**
+ * Opens the private room of the page's address, and shows the bar: the status, who is here, "Invite", and the questions
+ * that only a person can answer. An address without an invite link opens this tab's room, else the browser's latest, else
+ * a new one, and `#new` makes a new one. With the option `secret` the address is left alone.
+ *
+ * The room has signaling and a mailbox at `options.server`. The call resolves at once, also offline, unless `askName` has
+ * to ask. Each call gives a handle as `join` does. The calls for one room share the bar and the options of the first
+ * call, and the bar goes when their last handle has left.
+ *
+ * Rejects with `TypeError` or `RangeError` for wrong arguments, and with `signal.reason`. Rejects with `RoomAuthError`
+ * for a link that was cut off, with the error of an `askName` function, and as `join` does: the bar shows those.
+ *
+ * This module can be imported on a server; only the call needs a page.
+ */
+export async function openRoom<P = DeclaredState, S = DeclaredPresence>(
+  name: string,
+  options?: OpenRoomOptions<Given<'state', P>> & { state?: Value | NoInfer<Storable<P>> | undefined },
+): Promise<Room<P, S>> {
+  checkRoomName(name)
+  const opening = checkOptions(options)
+  const { signal } = opening.join
+  signal?.throwIfAborted()
+  const shared = visitFor(name, opening)
+  shared.uses += 1
+  let isReleased = false
+  const release = async (): Promise<void> => {
+    if (isReleased) return
+    isReleased = true
+    shared.uses -= 1
+    // The bar of a visit that has failed stays, since it tells why.
+    if (shared.uses === 0 && !shared.visit.hasFailed) await end(shared)
+  }
+  try {
+    const chosen = await unlessAborted(shared.visit.entered, signal)
+    const room = await shared.page.join<P, S>(name, { ...opening.join, ...chosen })
+    // The visit has a handle of its own. A logout awaits `leave()` and then calls `forget`, so that one has to go too.
+    const leave = room.leave.bind(room)
+    room.leave = async () => void (await Promise.all([leave(), release()]))
+    return room
+  } catch (error) {
+    // With `until: 'ready'` the app's own handle can fail later than the visit's.
+    if (shared.uses === 1 && !signal?.aborted && !shared.visit.hasFailed) shared.visit.fail(error)
+    void release()
+    throw error
+  }
+}
+
+function visitFor(name: string, opening: Opening): Shared {
+  const page = installed.at(-1) ?? ofBrowser
+  const { secret } = opening.join
+  if (secret === undefined && typeof location === 'undefined')
+    throw new TypeError('options.secret: expected one from createSecret(), since there is no page with an address')
+  for (const shared of visits) {
+    if (shared.page !== page) continue
+    if (shared.visit.hasFailed) void end(shared)
+    else if (shared.secret !== secret) continue
+    else if (shared.visit.name === name) return shared
+    else if (secret === undefined)
+      throw new TypeError(
+        `options.secret: expected one, since the address has the link of the room ${JSON.stringify(shared.visit.name)}`,
+      )
+  }
+  const shared = { visit: new Visit(name, opening, page.join), page, secret, uses: 0 }
+  visits.add(shared)
+  return shared
+}
+
+function end(shared: Shared): Promise<void> {
+  visits.delete(shared)
+  return shared.visit.end()
+}
+
+function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const stop = signal && whenAborted(signal, () => reject(signal.reason))
+    promise.then(resolve, reject).finally(stop)
+  })
+}
+
+/**
+ * The link that lets another person into the room: the page's address with `#invite=SECRET`. If the app has passed its
+ * own `secret`, it is the page's address as it is. Throws `TypeError` for anything but a result of `openRoom`.
+ */
+export function inviteLink<P, S>(room: Room<P, S>): string {
+  const { linkedSecret } = checkOpened(room)
+  return linkedSecret ? linkTo(linkedSecret) : location.href
+}
+
+/**
+ * Gives the room a title in this browser's list of rooms, which the bar's menu shows. The list keeps the first 80 code
+ * units, and shows the time of the first visit for an empty title. Other browsers do not get the title, so pass it a
+ * shared value, such as a note's first line. Throws `TypeError` for wrong arguments.
+ */
+export function nameRoom<P, S>(room: Room<P, S>, title: string): void {
+  const { linkedSecret } = checkOpened(room)
+  if (typeof title !== 'string') throw new TypeError(`title: expected a string, got ${typeOf(title)}`)
+  const known = linkedSecret && findRoom(linkedSecret)
+  const kept = title.trim().slice(0, titleMax)
+  if (known && known.title !== kept) remember(room.name, { ...known, title: kept })
+}
+
+function checkOpened(room: unknown): Opened {
+  const opened = openedOf(room)
+  if (!opened) throw new TypeError('room: expected a room that openRoom() has resolved with, got one of join()')
+  return opened
+}

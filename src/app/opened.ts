@@ -1,0 +1,25 @@
+/** What `openRoom` knows of a room, for the calls that get only the room. All handles of a page share their peer. */
+import { type EntryPeer, peerOf } from '../client/entry-peer.js'
+import type { Room } from '../client/room.js'
+import type { Words } from './words.js'
+
+/** A room with any types of state and presence. */
+export type AnyRoom = Room<unknown, unknown>
+
+export interface Opened {
+  readonly words: Words
+  readonly asksName: boolean
+  /** Undefined if the app has passed its own `secret`, and so has its own links. */
+  readonly linkedSecret: string | undefined
+}
+
+const opened = /* @__PURE__ */ new WeakMap<EntryPeer, Opened>()
+
+export function noteOpened(room: AnyRoom, facts: Opened): void {
+  opened.set(peerOf(room), facts)
+}
+
+/** Undefined for a room of `join` alone. Throws `TypeError` for anything but a room. */
+export function openedOf(room: unknown): Opened | undefined {
+  return opened.get(peerOf(room))
+}

@@ -1,0 +1,73 @@
+/** The options of `openRoom`, and what they mean for `join`. */
+import { checkMembers, checkSignal, typeOf } from '../client/arguments.js'
+import type { JoinOptions } from '../client/options.js'
+import { mailbox } from '../mailbox/index.js'
+import type { DeclaredState } from '../shared/register.js'
+import type { AskName } from './person.js'
+import { checkWords, type Words } from './words.js'
+
+/** The options of `join`, which win over those that `openRoom` chooses, and four more. */
+export interface OpenRoomOptions<P = DeclaredState> extends JoinOptions<P> {
+  /**
+   * The server for signaling and the mailbox: a path or a URL. With false the room has neither, unless the app passes
+   * its own `signaling` or `mailbox`. Default: `'/signal'`, which `comity()` of `comity/vite` answers.
+   */
+  server?: string | URL | false | undefined
+  /**
+   * True: a browser that the room does not list asks for the person's name in the bar, before the call resolves. The
+   * person can also pick herself from the room's people, and the page then has that `user`. A function asks in the
+   * app's own way. Default: false.
+   */
+  askName?: boolean | AskName | undefined
+  /** False for no bar, or the element that gets the bar as its first child. Default: true, which is the page's body. */
+  bar?: boolean | Element | undefined
+  /** Replaces texts of the bar and of `observeSummary`, as for another language. */
+  words?: Partial<Words> | undefined
+}
+
+/** The checked options. */
+export interface Opening {
+  readonly askName: boolean | AskName
+  readonly bar: boolean | Element
+  readonly words: Words
+  /** For `join`. They lack `secret`, `create` and `user`, unless the app has given those. */
+  readonly join: JoinOptions<never>
+}
+
+/** Throws a `TypeError` that names the wrong option. `join` checks its own. */
+export function checkOptions(options: unknown): Opening {
+  const given = Object.entries(checkMembers(options, 'options')).filter(([, value]) => value !== undefined)
+  const hasPage = typeof document !== 'undefined'
+  const { server = '/signal', askName = false, bar = hasPage, words, ...more } = Object.fromEntries(given)
+  if (server !== false && !(server instanceof URL) && (typeof server !== 'string' || server === ''))
+    throw new TypeError(`options.server: expected a path such as '/signal', a URL or false, got ${show(server)}`)
+  if (typeof askName !== 'boolean' && typeof askName !== 'function')
+    throw new TypeError(`options.askName: expected a boolean or a function, got ${typeOf(askName)}`)
+  // 1 is the type of an element, also of one in another window.
+  if (typeof bar !== 'boolean' && Object(bar).nodeType !== 1)
+    throw new TypeError(`options.bar: expected a boolean or an element, got ${typeOf(bar)}`)
+  if (askName === true && !bar)
+    throw new TypeError('options.askName: expected a function, since there is no bar to ask in')
+  checkSignal(more['signal'], 'options.signal')
+  return {
+    askName: askName as Opening['askName'],
+    bar: bar as Opening['bar'],
+    words: checkWords(words),
+    // The date stays for good: a later one would be a changed default.
+    join: { defaults: '2027-02', relayFirst: true, ...(server && ofServer(server)), ...more },
+  }
+}
+
+function ofServer(server: string | URL): Pick<JoinOptions, 'signaling' | 'mailbox'> {
+  try {
+    return { signaling: server, mailbox: mailbox(server) }
+  } catch (cause) {
+    throw new TypeError("options.server: expected a path such as '/signal', or a URL of ws, wss, http or https", {
+      cause,
+    })
+  }
+}
+
+function show(value: unknown): string {
+  return value === '' ? 'an empty string' : typeOf(value)
+}

@@ -1,0 +1,96 @@
+/**
+ * This browser's rooms: a row of JSON for each in `localStorage`, so that two tabs cannot overwrite each other's list.
+ * A new row has the key `NAME/SECRET`. The starters of 0.12.0 and 0.13.0 began each key with a constant, whatever their
+ * room's name was. So a row is known by its form, and its secret tells to which name it belongs.
+ */
+import { RoomAuthError } from '../client/errors.js'
+import { roomAddress } from '../client/secret.js'
+import { keysIn, readText, writeText } from './texts.js'
+
+/** A room that this browser has opened. Times are in ms since 1970. */
+export interface KnownRoom {
+  readonly secret: string
+  readonly title: string
+  /** This browser has made the room, and was not invited. */
+  readonly isOwn: boolean
+  readonly openedAt: number
+  readonly firstOpenedAt?: number
+}
+
+interface Row {
+  readonly key: string
+  readonly room: KnownRoom
+}
+
+/** The 40 digits of a valid secret. `join` also takes capitals, and ignores what mail programs append to a link. */
+export function cleanSecret(text: string): string {
+  return text.trim().slice(0, 40).toLowerCase()
+}
+
+/** False for a secret that is cut off, or that belongs to a room of another name. */
+export function isSecretOf(name: string, secret: string): Promise<boolean> {
+  if (secret === '') return Promise.resolve(false)
+  return roomAddress(name, secret).then(
+    () => true,
+    (error: unknown) => (error instanceof RoomAuthError ? false : Promise.reject(error)),
+  )
+}
+
+/** The rooms of all names, the latest first. */
+export function allRooms(): KnownRoom[] {
+  return roomsOf(readRows(''))
+}
+
+/** The rooms of that name, the latest first. */
+export async function listRooms(name: string): Promise<KnownRoom[]> {
+  const rooms = allRooms()
+  const fits = await Promise.all(rooms.map(({ secret }) => isSecretOf(name, secret)))
+  return rooms.filter((_, i) => fits[i])
+}
+
+export function findRoom(secret: string): KnownRoom | undefined {
+  return roomsOf(readRows(secret))[0]
+}
+
+/** Stores the room where its row is, or else under its name. */
+export function remember(name: string, room: KnownRoom): void {
+  const rows = readRows(room.secret)
+  const prefix = rows[0] ? rows[0].key.slice(0, -rows[0].room.secret.length) : `${name}/`
+  const key = prefix + room.secret
+  if (!writeText('localStorage', key, JSON.stringify(room))) return
+  for (const row of rows) if (row.key !== key) writeText('localStorage', row.key, null)
+}
+
+export function unlist(secret: string): void {
+  for (const { key } of readRows(secret)) writeText('localStorage', key, null)
+}
+
+/** The rows of that secret, or all rows for the empty text. */
+function readRows(secret: string): Row[] {
+  return keysIn('localStorage').flatMap((key) => {
+    const room = /[\da-f]{40}/i.test(key) && key.toLowerCase().includes(secret) && parse(readText('localStorage', key))
+    return room && key.endsWith(room.secret) && cleanSecret(room.secret).startsWith(secret) ? { key, room } : []
+  })
+}
+
+/** Null for any other text, since the app has keys of its own. */
+function parse(text: string | null): KnownRoom | null {
+  try {
+    const room = JSON.parse(text ?? '')
+    const types = [room.secret, room.title, room.isOwn, room.openedAt].map((field) => typeof field)
+    return types.join() === 'string,string,boolean,number' ? room : null
+  } catch {
+    return null
+  }
+}
+
+/** The starter of 0.12.0 stored a row for each spelling of a link. Those become one room. */
+function roomsOf(rows: readonly Row[]): KnownRoom[] {
+  const rooms = new Map<string, KnownRoom>()
+  for (const room of rows.map((row) => row.room).sort((a, b) => b.openedAt - a.openedAt)) {
+    const secret = cleanSecret(room.secret)
+    const latest = rooms.get(secret) ?? room
+    rooms.set(secret, { ...latest, secret, title: latest.title || room.title, isOwn: latest.isOwn || room.isOwn })
+  }
+  return [...rooms.values()]
+}

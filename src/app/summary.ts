@@ -1,0 +1,146 @@
+/** The status line: where this browser's work is, and why the page waits. */
+import { peerOf } from '../client/entry-peer.js'
+import { SignalingError } from '../client/errors.js'
+import { type Observable, ObservableValue } from '../client/observable.js'
+import type { Waiting } from '../client/page/waiting/waiting.js'
+import type { Room } from '../client/room.js'
+import { MailboxError, observeSaving, type SavingStatus } from '../mailbox/index.js'
+import type { Timer } from '../shared/instant.js'
+import { type AnyRoom, openedOf } from './opened.js'
+import { english, type Words } from './words.js'
+
+/** Why a page waits, or why its work is not saved. Each is also the key of its text in `Words`. */
+export type Cause =
+  | 'failed'
+  | 'actionWaits'
+  | 'offline'
+  | 'noServer'
+  | 'searching'
+  | 'noQuorum'
+  | 'noMember'
+  | 'unreachable'
+  | 'lostCopy'
+  | 'unmerged'
+  | 'refused'
+  | 'connecting'
+
+/** What `observeSummary` tells. */
+export interface Summary {
+  /** The whole line, such as "Only on this device · You are offline". */
+  readonly text: string
+  /** Where this browser's work is, as `observeSaving` tells it. */
+  readonly state: SavingStatus['state']
+  /** The most urgent cause, or null if nothing is in the way. */
+  readonly cause: Cause | null
+  /** The error behind the cause, if there is one. */
+  readonly error?: Error
+}
+
+/** Time between two looks while a call waits in a ready room, ms. No event tells the end of that wait. */
+const lookEvery = 250
+
+const observed = /* @__PURE__ */ new WeakMap<object, Observable<Summary>>()
+
+/**
+ * Observes the facts and the text of the bar's status line, for an app that draws its own. Like `onWaiting`, it replaces
+ * the console's warning. Each call with a room returns the same observable. Throws `TypeError` for anything but a result
+ * of `openRoom` or `join`.
+ */
+export function observeSummary<P, S>(room: Room<P, S>): Observable<Summary> {
+  const summary = observed.get(room) ?? follow(room as AnyRoom)
+  observed.set(room, summary)
+  return summary
+}
+
+function follow(room: AnyRoom): Observable<Summary> {
+  const { waiting, connection } = peerOf(room)
+  const words = openedOf(room)?.words ?? english
+  const saving = observeSaving(room)
+  let why: Waiting | undefined
+  let failure: Error | undefined
+  const read = (): Summary => summarize(room, saving.current, why, failure, words)
+  const summary = new ObservableValue(read())
+  const end = new AbortController()
+  let timer: Timer | undefined
+
+  function update(): void {
+    timer?.cancel()
+    // A ready room has a reason only while a call waits for the mailbox or for signaling.
+    if (why && room.status === 'ready') {
+      if (connection.calls.gate?.isWaiting) timer = connection.clock.after(lookEvery, update)
+      else listenAfresh()
+    }
+    const next = read()
+    if (next.text !== summary.current.text || next.state !== summary.current.state) summary.set(next)
+  }
+
+  let stopListening: (() => void) | undefined
+  /** A listener hears each reason only once, so the next wait needs a new one. */
+  function listenAfresh(): void {
+    why = undefined
+    stopListening?.()
+    stopListening = waiting.listen((reason) => {
+      why = reason
+      update()
+    })
+  }
+
+  listenAfresh()
+  saving.subscribe(update, end)
+  room.members.subscribe(update)
+  for (const type of ['online', 'offline']) globalThis.addEventListener?.(type, update, { signal: end.signal })
+  // With dead relays, the reason says only that no member is found. This event names the cause.
+  room.addEventListener('error', ({ detail }) => {
+    if (detail instanceof SignalingError) failure = detail
+    update()
+  })
+  room.observeStatus().subscribe(({ status }) => {
+    if (status === 'ready') failure = undefined
+    if (status !== 'left') return update()
+    timer?.cancel()
+    stopListening?.()
+    end.abort()
+    summary.end()
+  })
+  return summary
+}
+
+function summarize(
+  room: AnyRoom,
+  saving: SavingStatus,
+  why: Waiting | undefined,
+  failure: Error | undefined,
+  words: Words,
+): Summary {
+  const { state } = saving
+  const cause = causeOf(room, saving, why, failure)
+  const error = room.error ?? (cause === 'searching' ? failure : saving.error)
+  const word = cause && words[cause]
+  const reason = typeof word === 'function' ? word(error as Error) : word
+  const work = words[state === 'local' && !saving.error ? 'stored' : state]
+  // A page that does not have the room yet must not call it saved.
+  const hasRoom = room.members.current.length > 0 && !room.error
+  const isOpening = cause === 'connecting' && (state === 'loading' || !hasRoom)
+  const text = isOpening ? words.loading : [hasRoom && work, reason].filter(Boolean).join(' · ') || words.loading
+  return { text, state, cause, ...(error && { error }) }
+}
+
+function causeOf(
+  room: AnyRoom,
+  { state, error }: SavingStatus,
+  why: Waiting | undefined,
+  failure: Error | undefined,
+): Cause | null {
+  const isReady = room.status === 'ready'
+  if (room.error) return 'failed'
+  if (why && isReady) return 'actionWaits'
+  if (globalThis.navigator?.onLine === false) return 'offline'
+  if (error instanceof MailboxError && error.reason === 'unreachable') return 'noServer'
+  if (failure && !isReady) return 'searching'
+  if (why?.reason === 'no-quorum') return 'noQuorum'
+  if (why?.reason === 'no-member') return 'noMember'
+  if (why?.reason === 'unreachable') return 'unreachable'
+  if (error && (state === 'saved' || state === 'loading')) return 'lostCopy'
+  if (error) return error.code === 'conflict' ? 'unmerged' : 'refused'
+  return isReady ? null : 'connecting'
+}

@@ -1,0 +1,121 @@
+/** All that the bar says. Its readers are the app's users, who know people and rooms, and not pages or peers. */
+import { checkMembers, typeOf } from '../client/arguments.js'
+
+/** The texts of the bar and of `observeSummary`. A text with a name, a number or an error in it is a function. */
+export type Words = typeof english
+
+export const english = {
+  /** The name of the bar for a screen reader. */
+  bar: 'Room',
+
+  loading: 'Opening…',
+  saving: 'Saving…',
+  local: 'Only on this device',
+  /** Stands for `local` in a room without a server, where the others may have the work too. */
+  stored: 'On this device',
+  saved: 'Saved',
+
+  actionWaits: 'An action waits for a connection',
+  offline: 'You are offline',
+  noServer: 'The server does not answer, or this network blocks it',
+  searching: (error: Error): string => `Still looking for the others. Last error: ${error.message}`,
+  noQuorum: 'Waiting for the others to come back',
+  noMember: 'Waiting for a person who has this room',
+  unreachable: 'Cannot connect to the others',
+  lostCopy: 'The server has lost a copy, so earlier work may be missing',
+  unmerged: 'A change is not in the room yet',
+  refused: (error: Error): string => `Absent people will not see new work yet: ${error.message}`,
+  connecting: 'Connecting…',
+  failed: (error: Error): string => `This room has stopped: ${error.message}`,
+
+  notOpened: 'The room did not open',
+  incompleteLink: 'This invite link is incomplete. Ask for it again.',
+  error: (error: Error): string => error.message,
+  reload: 'Reload',
+
+  alone: 'Only you are here',
+  count: (count: number): string => `${count} people are here`,
+  names: (names: readonly string[]): string => `${names.length} here: ${names.join(', ')}`,
+  you: (name: string): string => `${name} (you)`,
+  unnamed: 'Anonymous',
+
+  invite: 'Invite',
+  inviteLink: 'Invite link',
+  inviteHint: 'Each person with this link can read and change everything in this room.',
+  localhostHint: 'This link works only on this computer. Try it in a second browser.',
+  tabsHint: 'This link works only in other tabs of this browser.',
+  copy: 'Copy',
+  copied: 'The link is copied.',
+  notCopied: 'This browser does not allow that. Copy the selected link yourself.',
+  share: 'Share',
+
+  returning: 'Have you been in this room before?',
+  iAm: (name: string): string => `I am ${name}`,
+  yourName: 'Your name',
+  join: 'Join',
+  nameTaken: (name: string): string => `${name} is in this room already. Please choose another name.`,
+  nameTakenOrYou: (name: string): string =>
+    `${name} is in this room already. If that is you, press “I am ${name}”. Otherwise choose another name.`,
+
+  menu: 'Menu',
+  notMe: (name: string): string => `Not ${name}?`,
+  changeName: 'Change name',
+  save: 'Save',
+  cancel: 'Cancel',
+  sameInOtherTab: 'This room is open in another tab too. Both tabs are one person.',
+  anotherPerson: 'Open as another person',
+  noNewTab: 'This browser has not opened a new tab. Open one yourself, and try again there.',
+  noStorage: 'This browser does not let the page remember that.',
+
+  rooms: 'Your rooms',
+  newRoom: 'New room',
+  pasteLink: 'Paste a link',
+  open: 'Open',
+  untitled: (firstOpened: Date): string => `Room of ${timeOf(firstOpened)}`,
+  lastOpened: (time: Date): string => `Last opened ${timeOf(time)}`,
+  thisRoom: 'Open now',
+  unsent: 'Not sent yet',
+  unfinished: 'Open this room to finish saving',
+  remove: 'Remove',
+  removeUnsent: 'This room may have work that is only on this device. If you remove it, that work is lost.',
+  keep: 'Keep',
+  removeAnyway: 'Remove anyway',
+  openInOtherTab: 'This room is open in another tab. Close that tab first.',
+
+  collided: 'Two changes collided',
+  setAside: (key: string): string => `A change of “${key}” was set aside, since the room changed meanwhile.`,
+  full: 'The room is full',
+  didNotFit: (key: string): string => `A change of “${key}” did not fit into the room.`,
+  someEntry: 'an entry',
+  currentValue: 'Current',
+  unsavedValue: 'Unsaved',
+  deleted: '(deleted)',
+  none: '(none)',
+  empty: '(empty)',
+  bytes: (count: number): string => `${count} bytes of data`,
+  keepCurrent: 'Keep the current value',
+  useUnsaved: 'Use the unsaved value',
+  changedAgain: 'The current value has just changed. Please choose again.',
+
+  aloneOffer: 'You can go on alone, and merge later.',
+  goOn: 'Go on without them',
+  emptyOffer: 'You can begin with an empty room.',
+  startAgain: 'Start this room again',
+}
+
+function timeOf(time: Date): string {
+  return time.toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' })
+}
+
+/** The English words with the app's on top. Throws a `TypeError` that names an unknown word, or one of the wrong kind. */
+export function checkWords(given: unknown): Words {
+  const words: Record<string, unknown> = { ...english }
+  for (const [key, word] of Object.entries(checkMembers(given, 'options.words'))) {
+    if (!Object.hasOwn(english, key)) throw new TypeError(`options.words.${key}: the bar has no such word`)
+    if (word === undefined) continue
+    if (typeof word !== typeof words[key])
+      throw new TypeError(`options.words.${key}: expected a ${typeof words[key]}, got ${typeOf(word)}`)
+    words[key] = word
+  }
+  return words as Words
+}
