@@ -70,6 +70,7 @@ export const mainFiles: readonly string[] = [
   'test/recipes/testing.test.ts',
   'test/recipes/variables.test.ts',
   'test/recipes/yjs.test.ts',
+  'src/app/open.test.ts',
   // Signaling and Nostr.
   'src/nostr/refusals.test.ts',
   'src/signaling/client/client.test.ts',

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { allRooms, remember } from '../../src/app/rooms.js'
 import { storedNotes } from '../../src/client/page/life/stored-notes.js'
 import { AnswerNotes } from '../../src/client/variables/answer-notes.js'
 import { decodeBackup, encodeBackup } from '../../src/host/backup/format.js'
@@ -15,7 +16,6 @@ import { createSignalingServer } from '../../src/signaling/index.js'
 import { readStateFile } from '../../src/signaling/rooms/state-file.js'
 import { type Body, readMessage, topicOf, writeMessage } from '../../src/signaling/transport/messages.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
-import { listRooms, remember } from '../../starter/common/src/rooms.js'
 
 const incarnation = { counter: 3, nonce: 'nonce' }
 
@@ -175,19 +175,20 @@ describe('as in release 0.9.0', () => {
 })
 
 describe('as in release 0.12.0', () => {
-  it("a starter's list of rooms has these keys and texts in localStorage", () => {
-    const stored = {
-      'stand-up/first': '{"secret":"first","title":"Monday","isOwn":true,"openedAt":1800000000000}',
-      'stand-up/second': '{"secret":"second","title":"","isOwn":false,"openedAt":1800000060000}',
+  it("a starter's list of rooms has these keys and texts in localStorage, from 0.13.0 on with `firstOpenedAt`", () => {
+    const [first, second] = ['a', 'b'].map((digit) => digit.repeat(40))
+    const stored: Record<string, string> = {
+      [`stand-up/${first}`]: `{"secret":"${first}","title":"Monday","isOwn":true,"openedAt":1800000000000}`,
+      [`stand-up/${second}`]: `{"firstOpenedAt":1700000000000,"secret":"${second}","title":"","isOwn":false,"openedAt":1800000060000}`,
     }
-    const setItem = vi.fn()
-    vi.stubGlobal('localStorage', Object.assign(Object.create({ setItem }), stored))
+    const [getItem, setItem] = [(key: string) => stored[key], vi.fn()]
+    vi.stubGlobal('localStorage', Object.assign(Object.create({ getItem, setItem }), stored))
     onTestFinished(() => void vi.unstubAllGlobals())
-    expect(listRooms()).toEqual([
-      { secret: 'second', title: '', isOwn: false, openedAt: 1_800_000_060_000 },
-      { secret: 'first', title: 'Monday', isOwn: true, openedAt: 1_800_000_000_000 },
+    expect(allRooms()).toEqual([
+      { secret: second, title: '', isOwn: false, openedAt: 1_800_000_060_000, firstOpenedAt: 1_700_000_000_000 },
+      { secret: first, title: 'Monday', isOwn: true, openedAt: 1_800_000_000_000 },
     ])
-    for (const room of listRooms()) remember(room)
+    for (const room of allRooms()) remember('renamed', room)
     expect(Object.fromEntries(setItem.mock.calls)).toEqual(stored)
   })
 })

@@ -1,63 +1,23 @@
-/** What the plain starter's header says, in simulated tabs. React's has the same words, and `test/package` has both in a browser. */
-import { join } from 'node:path'
-import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
-import { root } from '../../scripts/tree.js'
-import type { Room, Waiting } from '../../src/index.js'
-import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
+/** What the bar says of conflicts and waits, in simulated tabs. */
+import { expect, it, onTestFinished } from 'vitest'
+import { Bar } from '../../src/app/bar/bar.js'
+import { checkOptions } from '../../src/app/options.js'
+import { openWindow, planVisits } from '../../src/app/test-window.js'
+import type { Room } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { abroad, allInOne, get, night, ready, set, storeOf, visit } from '../scenario/apart.js'
-import { blankPage, RecipeStory, withoutMailbox } from './harness.js'
+import { RecipeStory, withoutMailbox } from '../recipes/harness.js'
+import { abroad, allInOne, get, night, ready, set, storeOf, visit } from './apart.js'
 
-vi.mock('comity', () => import('../../src/index.js'))
-vi.mock('comity/mailbox', () => import('../../src/mailbox/index.js'))
-// `comity create` puts these beside the plain starter's own files.
-vi.mock('./status.ts', () => load('common/src/status.ts'))
-vi.mock('./conflicts.ts', () => load('common/src/conflicts.ts'))
-afterEach(() => void vi.unstubAllGlobals())
-
-// The starter has compiler options of its own, so `tsc` must not follow these imports.
-const load = (file: string) => import(join(root, 'starter', file))
-const { showConflicts, showStatus, showWayOut } = await load('plain/src/header.ts')
-
-/** Draws the header of a room. `after` and `pass` are those of the room's clock. */
-function draw(room: Room, pass: (ms: number) => Promise<unknown>, after?: (ms: number, run: () => void) => unknown) {
-  const [document, events, navigator] = [blankPage(), new EventTarget(), { onLine: true }]
-  const window = { setTimeout: (run: () => void, ms: number) => after?.(ms, run) }
-  const globals = { document, navigator, window, addEventListener: events.addEventListener.bind(events) }
-  for (const [name, value] of Object.entries(globals)) vi.stubGlobal(name, value)
-  document.body.innerHTML = '<p id="status"></p><div id="way-out"></div><div id="conflict"></div>'
+/** The bar of a tab in an app without a server. */
+async function look(story: RecipeStory, { page: { room } }: SimTab) {
+  const window = openWindow('/', () => story.pass(3_000))
   const end = new AbortController()
   onTestFinished(() => end.abort())
-  if (after) showWayOut(room, end.signal)
-  showConflicts(room)
-  return {
-    onWaiting: showStatus(room, end.signal) as (why: Waiting) => void,
-    get status() {
-      return document.querySelector('#status')?.textContent
-    },
-    texts: (selector: string) => [...document.querySelectorAll(selector)].map(({ textContent }) => textContent),
-    async press(label: string, clicks = 1): Promise<void> {
-      const button = [...document.querySelectorAll('button')].find(({ textContent }) => textContent === label)
-      const { MouseEvent } = document.defaultView ?? expect.fail()
-      ;(button ?? expect.fail(`no button ${label}`)).dispatchEvent(new MouseEvent('click', { detail: clicks }))
-      await pass(3_000)
-    },
-    setOnline(onLine: boolean): void {
-      navigator.onLine = onLine
-      events.dispatchEvent(new Event(onLine ? 'online' : 'offline'))
-    },
-  }
-}
-
-/** The header of a tab in an app without a server. */
-async function look(story: RecipeStory, { page: { room, thread } }: SimTab) {
-  const page = draw(
-    room,
-    (ms) => story.pass(ms),
-    (ms, run) => thread.clock.after(ms, run),
-  )
+  const bar = new Bar(room.name, checkOptions({ server: false }), undefined, end.signal)
+  bar.follow(room)
+  bar.open({ room, address: '', changePerson: async () => true })
   await story.pass(500)
-  return page
+  return window
 }
 
 type Work = (room: Room) => Promise<unknown>
@@ -90,7 +50,7 @@ it('shows one conflict at a time, with both whole values and no author', async (
   )
   expect(page.texts('.notice')).toEqual([expect.not.stringMatching(/\b(you|your|yours|mine)\b/i)])
   expect(page.texts('h2, dd')).toEqual(['Two changes collided', `${long}1`, `${long}2`])
-  for (const clicks of [1, 2]) await page.press('Use the unsaved value', clicks)
+  for (const clicks of [1, 2]) await page.press('Use the unsaved value', { clicks })
   expect(page.texts('h2, dd')).toEqual(['Two changes collided', '1', '2'])
   await page.press('Keep the current value')
   expect([page.texts('.notice'), await storeOf(story, ann)]).toEqual([
@@ -131,7 +91,7 @@ it.each([
   ],
 ])('shows the number of a %s, and offers no write', async (_what, change) => {
   const { page } = await meetAfter(change(2), change(3))
-  expect(page.texts('dd, button')).toEqual(['3', 'Keep the current value'])
+  expect(page.texts('dd, .notice button')).toEqual(['3', 'Keep the current value'])
 })
 
 it('shows a key and a record in words, without a time, a UUID or JSON', async () => {
@@ -147,48 +107,70 @@ it('without a server, says that a waiting write is not saved, and offers a way o
   const story = Object.assign(new RecipeStory('waiting', abroad), { joinOptions: withoutMailbox })
   const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
   const page = await look(story, c)
-  expect(page.status).toBe('Saved on this device · 3 pages are here')
+  expect(page.texts('.facts p')).toEqual(['On this device', '3 people are here'])
   for (const tab of [a, b]) tab.crash()
   await story.pass(20_000)
   const written = c.page.room.store.set('title', 'mine')
   await story.pass(100)
+  expect(page.status()).toBe('Saving… · Waiting for the others to come back')
   page.setOnline(false)
-  expect(page.status).toBe('Saving… · You are offline')
+  expect(page.status()).toBe('Saving… · You are offline')
   await page.press('Go on without them')
   await story.settle(written)
-  expect([page.status, page.texts('.notice')]).toEqual(['Saved on this device · You are offline', []])
+  expect([page.status(), page.texts('.notice')]).toEqual(['On this device · You are offline', []])
   page.setOnline(true)
-  expect(page.status).toBe('Saved on this device · Only this page is here')
+  expect(page.texts('.facts p')).toEqual(['On this device', 'Only you are here'])
+})
+
+it('without a server, an invited person can start a room again that has no member', async () => {
+  const { open, link, until } = await planVisits()
+  const ben = await open('ben', link, { server: false, signaling: '/signal' })
+  await until(() => ben.texts('.notice button').join() === 'Start this room again')
+  await ben.press('Start this room again')
+  await ben.shows('On this device')
 })
 
 it('with a server, one line follows offline work and a waiting call, each time', async () => {
-  const { enter, network, until, done } = await planWitnessedTrip()
-  let page: ReturnType<typeof draw> | undefined
-  const ann = await enter('ann', { onWaiting: (why) => page?.onWaiting(why) })
-  page = draw(ann.room, (ms) => network.advance(ms))
-  const shows = (text: string) => until(() => page.status === text).catch(() => expect(page.status).toBe(text))
+  const { open, network, done } = await planVisits()
+  const { room, shows, setOnline } = await open('ann')
   for (const round of [1, 2]) {
-    await shows('Saved · Only this page is here')
+    await shows('Saved')
     network.goOffline('ann')
-    page.setOnline(false)
-    await ann.set('milk', round)
-    await shows('Saved on this device · You are offline')
-    const lock = ann.room.locks.request('microphone', () => {})
-    await shows('Saved on this device · An action waits for a connection')
+    setOnline(false)
+    await done(room.store.set('milk', round))
+    await shows('Only on this device · You are offline')
+    const lock = room.locks.request('microphone', () => {})
+    await shows('Only on this device · An action waits for a connection')
     network.goOnline('ann')
-    page.setOnline(true)
+    setOnline(true)
     await done(lock)
   }
-  await shows('Saved · Only this page is here')
+  await shows('Saved')
+  network.stopServer()
+  await done(room.store.set('milk', 3))
+  await shows('Only on this device · The server does not answer, or this network blocks it')
 })
 
-it('counts no keeper as a page', async () => {
+it('with a server, "Saved" follows the answer to a conflict', async () => {
+  const { open, network, done } = await planVisits()
+  const ben = await open('ben')
+  await ben.shows('Saved')
+  const ann = await open('ann', ben.location.href)
+  await ann.shows('Saved')
+  network.goOffline('ann')
+  await done(Promise.all([ann.room.store.set('milk', 'oat'), ben.room.store.set('milk', 'soy')]))
+  await ben.shows('Saved')
+  network.goOnline('ann')
+  await ann.shows('Only on this device · A change is not in the room yet')
+  await ann.press('Use the unsaved value')
+  await ann.shows('Saved')
+  expect(await done(ben.room.store.get('milk'))).toMatchObject({ value: 'oat' })
+})
+
+it('counts no keeper as a person', async () => {
   const story = Object.assign(new RecipeStory('keeper', abroad), { joinOptions: withoutMailbox })
   const [a] = (await story.open(1)) as [SimTab]
   await ready(story, story.sim.openTab(story.sim.createKeeper()))
   const page = await look(story, a)
-  expect([a.page.room.members.current.length, page.status]).toEqual([
-    2,
-    expect.stringContaining('Only this page is here'),
-  ])
+  expect([a.page.room.members.current.length, page.texts('.people')]).toEqual([2, ['Only you are here']])
 })

@@ -1,0 +1,124 @@
+import { expect, it } from 'vitest'
+import { forget, RoomLeftError } from '../index.js'
+import { observeMailbox } from '../mailbox/index.js'
+import { inviteLink, nameRoom, observePeople, observeSummary, openRoom } from './index.js'
+import { listRooms } from './rooms.js'
+import { planVisits } from './test-window.js'
+
+it('two calls at once make one room with one bar, which goes with the last handle', async () => {
+  const { load, done } = await planVisits()
+  const { document, shows } = load('ann')
+  const [first, second] = await done(Promise.all([openRoom('trip'), openRoom('trip')]))
+  const [{ secret } = expect.fail(), ...others] = await listRooms('trip')
+  expect([first.peerId, others, document.body.children.length]).toEqual([second.peerId, [], 1])
+  await done(first.leave())
+  await done(first.leave())
+  await done(second.store.set('milk', 1))
+  await shows('Saved')
+  await done(second.leave())
+  expect(document.body.children.length).toBe(0)
+  await done(forget('trip', { secret, ifSaved: true }))
+})
+
+it('only one room of a page has the address', async () => {
+  const { open, done } = await planVisits()
+  const { location } = await open('ann')
+  const { href } = location
+  await expect(done(openRoom('chat'))).rejects.toThrow(/^options.secret: .* "trip"/)
+  expect(location.href).toBe(href)
+})
+
+it("joins with a mailbox and the guide's defaults, unless the app says otherwise", async () => {
+  const { open } = await planVisits()
+  const usual = await open('ann', '/', { secret: undefined as never, user: undefined })
+  await usual.shows('Saved')
+  expect(usual.room.settings).toMatchObject({ hasSecret: true, reopens: true })
+  const own = await open('ben', '/', { server: false, signaling: '/signal', user: 'ben', until: 'ready' })
+  expect([own.room.status, own.room.user, observeMailbox(own.room).current.state]).toEqual(['ready', 'ben', 'unused'])
+  await own.shows('On this device')
+})
+
+it('a signal ends the question and the bar', async () => {
+  const { beAsked, done } = await planVisits()
+  const abort = new AbortController()
+  const { opening, bar } = await beAsked('ann', '/', { signal: abort.signal })
+  abort.abort(new Error('another route'))
+  await expect(done(opening)).rejects.toThrow('another route')
+  expect(bar()).toBeUndefined()
+  const [{ secret } = expect.fail()] = await listRooms('trip')
+  await done(forget('trip', { secret, acceptDataLoss: true }))
+})
+
+it('shows a failure of `join` in the bar, until the next call', async () => {
+  const { load, done } = await planVisits()
+  const { texts, document, shows } = load('ann')
+  await expect(done(openRoom('trip', { linger: -1 }))).rejects.toThrow(RangeError)
+  expect(texts('.notice p, .notice button')).toEqual([expect.stringContaining('options.linger'), 'Reload'])
+  await done(openRoom('trip'))
+  await shows('Saved')
+  expect(document.body.children.length).toBe(1)
+})
+
+it.each([
+  [{ server: true }, /^options.server: /],
+  [{ server: '' }, /^options.server: /],
+  [{ server: 'ftp://example.org' }, /^options.server: /],
+  [{ askName: 'yes' }, /^options.askName: /],
+  [{ askName: true, bar: false }, /^options.askName: .*no bar/],
+  [{ bar: null }, /^options.bar: .*null/],
+  [{ bar: '#top' }, /^options.bar: .*string/],
+  [{ words: { safed: 'x' } }, /^options.words.safed: /],
+  [{ words: { iAm: 'I am' } }, /^options.words.iAm: expected a function/],
+  [{ signal: {} }, /^options.signal: /],
+  ['/signal', /^options: /],
+])('refuses %j before it touches the page', async (options, message) => {
+  const { load } = await planVisits()
+  const { location, bar } = load('ann')
+  const error = await openRoom('trip', options as never).catch((error) => error)
+  expect([error.name, error.message]).toEqual(['TypeError', expect.stringMatching(message)])
+  expect([location.hash, bar()]).toEqual(['', undefined])
+})
+
+it('the other calls name a wrong argument', async () => {
+  const { open, enter } = await planVisits()
+  const [joined, opened] = [await enter('ben'), await open('ann')]
+  for (const call of [inviteLink, observePeople, observeSummary]) expect(() => call({} as never)).toThrow(/^room: /)
+  expect(() => inviteLink(joined.room)).toThrow(/^room: .*openRoom/)
+  expect(() => nameRoom(opened.room, 7 as never)).toThrow(/^title: /)
+})
+
+it('in a test without a page it needs `secret`, and has no bar', async () => {
+  const { network, secret, done, until } = await planVisits()
+  network.page().install()
+  await expect(openRoom('trip')).rejects.toThrow(/^options.secret: /)
+  const ann = openRoom('trip', { secret, askName: () => ({ name: 'Ann' }) })
+  network.page().install()
+  const ben = await done(openRoom('trip', { secret, create: false, askName: () => ({ name: 'Ben' }) }))
+  expect((await done(ann)).user).not.toBe(ben.user)
+  const people = observePeople(ben)
+  await until(() => [...people.current.values()].filter(({ isHere }) => isHere).length === 2)
+})
+
+it('a handle that leaves early ends its observables', async () => {
+  const { open, link, done } = await planVisits()
+  const { room } = await open('ben', link)
+  const { loaded } = observePeople(room)
+  const texts = (async () => {
+    for await (const _ of observeSummary(room));
+  })()
+  await done(room.leave())
+  await expect(loaded).rejects.toBeInstanceOf(RoomLeftError)
+  await done(texts)
+})
+
+it('the bar stands in the element that the app names, in its words, and returns when the app replaces its children', async () => {
+  const { load, done } = await planVisits()
+  const { document, shows, texts, bar } = load('ann')
+  const header = document.body.appendChild(document.createElement('header'))
+  const words = { saved: 'Gespeichert', menu: 'Menü', alone: 'Nur du', invite: undefined as never }
+  const room = await done(openRoom('trip', { bar: header, words }))
+  header.textContent = 'Trip'
+  await shows('Gespeichert')
+  expect([texts('button'), texts('.people'), header.firstChild]).toEqual([['Invite', 'Menü'], ['Nur du'], bar()?.host])
+  expect(observeSummary(room).current).toEqual({ text: 'Gespeichert', state: 'saved', cause: null })
+})
