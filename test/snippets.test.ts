@@ -15,21 +15,11 @@ declare const room: Room
 declare const { locks, store }: Room
 declare const lock: Lock
 `
-/** The starter's `./room.ts`. `test/package/first-samples.test.ts` compiles the samples with the real one. */
-const starterRoom = `import type { JoinOptions } from 'comity'
-type Options = Pick<JoinOptions, 'defaults' | 'secret' | 'signaling' | 'mailbox' | 'create'>
-export declare const name: string
-export declare function optionsOf(secret: string, create: boolean): Options
-export declare function roomOptions(): Promise<Options>
-`
 
 /** Its imports, and the rest as the body of an asynchronous function, so that it may await and name things as it likes. */
 function moduleOf({ text }: Block): string {
   const isImport = (line: string) => /^import .* from '/.test(line)
-  const lines = text
-    .replace(/^export /gm, '')
-    .replace("'./room.ts'", "'./room.js'")
-    .split('\n')
+  const lines = text.replace(/^export (default )?/gm, '').split('\n')
   const body = lines.filter((line) => !isImport(line))
   return [...lines.filter(isImport), preamble, 'export async function snippet() {', ...body, '}', ''].join('\n')
 }
@@ -66,7 +56,6 @@ it('every example of the documentation compiles', async () => {
       include: ['*.ts', '*.tsx'],
     }),
   )
-  writeFileSync(join(folder, 'room.ts'), starterRoom)
   for (const [i, snippet] of snippets.entries())
     writeFileSync(join(folder, `snippet-${i}.${snippet.extension}`), moduleOf(snippet))
   const complaints = (await complaintsOf(folder))

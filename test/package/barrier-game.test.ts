@@ -1,4 +1,4 @@
-/** The game of the guide's page on barriers, pasted into a new starter, among people with phones. */
+/** The game of the guide's page on barriers, pasted into a plain Vite project, among people with phones. */
 import process from 'node:process'
 import { setTimeout as pass } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, it } from 'vitest'
@@ -7,17 +7,20 @@ import { blockOf } from '../recipes/blocks.js'
 import { isThorough } from '../thorough.js'
 import { atDesk, expect } from '../tools/desk.js'
 import { Project } from '../tools/project.js'
-import { copyReactStarter } from './offline-starter.js'
+import { enterAs, makePlainApp } from './plain-app.js'
 import { Visitor } from './visitors.js'
 
 /** How long a phone stays locked, ms: longer than a lease, after which any other arrival has ended. */
 const lockedFor = isThorough ? 40_000 : 12_000
 
+const names = ['Ann', 'Ben', 'Cat']
+const statusOf = ({ page }: Visitor) => expect(page.getByRole('status'))
+
 describe.skipIf(process.platform === 'win32')("[S19] the guide's game", { timeout: 900_000 }, () => {
   let app: Project
   beforeAll(async () => {
     app = new Project()
-    await copyReactStarter(app)
+    await makePlainApp(app)
     app.write('src/main.tsx', blockOf('docs/guide/barriers.md', 'Scissors').text)
   })
   afterAll(() => app.remove())
@@ -30,7 +33,8 @@ describe.skipIf(process.platform === 'win32')("[S19] the guide's game", { timeou
       let link = url
       for (const [i, person] of people.entries()) {
         await person.open(link)
-        await person.sees(`Players: ${i + 1}`)
+        await enterAs(person.page, names[i] ?? '')
+        await person.sees(`Players: ${names.slice(0, i + 1).join(', ')}`)
         link = person.page.url()
       }
       await people[0]?.press('Start')
@@ -40,10 +44,11 @@ describe.skipIf(process.platform === 'win32')("[S19] the guide's game", { timeou
 
   async function move(person: Visitor, value: string, shown: string): Promise<void> {
     await person.press(value)
-    await person.sees(`${shown}Saved`)
+    await person.sees(shown)
+    await statusOf(person).toHaveText(/^Saved/)
   }
 
-  it("passes the starter's type check", async () => {
+  it('passes the type check', async () => {
     await app.run('npm', 'exec', '--no', 'tsc')
   })
 
@@ -54,9 +59,9 @@ describe.skipIf(process.platform === 'win32')("[S19] the guide's game", { timeou
       await ann.closeLid()
       await pass(lockedFor)
       await ben.press('Paper')
-      await ben.sees('Player 1: 0 Rock\nYou: 1 PaperRound 2: 0 moved')
+      await ben.sees('Ann: 0 Rock\nBen: 1 PaperRound 2: 0 moved')
       ann.mend()
-      await ann.sees('You: 0 Rock\nPlayer 2: 1 PaperRound 2: 0 moved')
+      await ann.sees('Ann: 0 Rock\nBen: 1 PaperRound 2: 0 moved')
 
       await move(ann, 'Scissors', 'Round 2: you have moved')
       await ann.closeLid()
@@ -64,9 +69,9 @@ describe.skipIf(process.platform === 'win32')("[S19] the guide's game", { timeou
       await move(ben, 'Paper', 'Round 3: 0 moved')
       await ben.closeLid()
       ann.mend()
-      await ann.sees('You: 1 Scissors\nPlayer 2: 1 PaperRound 3: 0 moved')
+      await ann.sees('Ann: 1 Scissors\nBen: 1 PaperRound 3: 0 moved')
       ben.mend()
-      await ben.sees('Player 1: 1 Scissors\nYou: 1 PaperRound 3: 0 moved')
+      await ben.sees('Ann: 1 Scissors\nBen: 1 PaperRound 3: 0 moved')
 
       await ann.sees('Saved')
       await ann.loseNetwork()
@@ -74,10 +79,13 @@ describe.skipIf(process.platform === 'win32')("[S19] the guide's game", { timeou
       await move(ben, 'Scissors', 'Round 3: you have moved')
       await pass(lockedFor)
       // A page that has not yet noticed the tunnel may take the move into its draft.
-      await expect(ann.page.locator('body')).toContainText(/Round 3: (sending your move|you have moved)Not saved yet/)
+      await expect(ann.page.locator('body')).toContainText(/Round 3: (sending your move|you have moved)/)
+      await statusOf(ann).toHaveText(/^(Saving…|Only on this device)/)
       ann.mend()
-      await ann.sees('You: 2 Rock\nPlayer 2: 1 ScissorsRound 4: 0 movedSaved')
-      await ben.sees('Player 1: 2 Rock\nYou: 1 ScissorsRound 4: 0 movedSaved')
+      for (const person of people) {
+        await person.sees('Ann: 2 Rock\nBen: 1 ScissorsRound 4: 0 moved')
+        await statusOf(person).toHaveText('Saved')
+      }
     }))
 
   // `src/mailbox/lasting-votes.test.ts` and the recipe's test have this story too.
@@ -90,10 +98,10 @@ describe.skipIf(process.platform === 'win32')("[S19] the guide's game", { timeou
         const visits = [
           [ann, 'Round 1: 0 moved', 'Rock', 'Round 1: you have moved'],
           [ben, 'Round 1: 1 moved', 'Rock', 'Round 1: you have moved'],
-          [cat, 'Round 1: 2 moved', 'Paper', 'You: 1 PaperRound 2: 0 moved'],
-          [ben, 'Player 3: 1 PaperRound 2: 0 moved', 'Paper', 'Round 2: you have moved'],
-          [ann, 'Player 3: 1 PaperRound 2: 1 moved', 'Scissors', 'Round 2: you have moved'],
-          [cat, 'Round 2: 2 moved', 'Paper', 'Player 1: 1 Scissors\nPlayer 2: 0 Paper\nYou: 1 PaperRound 3: 0 moved'],
+          [cat, 'Round 1: 2 moved', 'Paper', 'Cat: 1 PaperRound 2: 0 moved'],
+          [ben, 'Cat: 1 PaperRound 2: 0 moved', 'Paper', 'Round 2: you have moved'],
+          [ann, 'Cat: 1 PaperRound 2: 1 moved', 'Scissors', 'Round 2: you have moved'],
+          [cat, 'Round 2: 2 moved', 'Paper', 'Ann: 1 Scissors\nBen: 0 Paper\nCat: 1 PaperRound 3: 0 moved'],
         ] as const
         for (const [person, before, value, after] of visits) {
           await person.open(link)
@@ -102,6 +110,6 @@ describe.skipIf(process.platform === 'win32')("[S19] the guide's game", { timeou
           await person.kill()
         }
         await ann.open(link)
-        await ann.sees('You: 1 Scissors\nPlayer 2: 0 Paper\nPlayer 3: 1 PaperRound 3: 0 moved')
+        await ann.sees('Ann: 1 Scissors\nBen: 0 Paper\nCat: 1 PaperRound 3: 0 moved')
       }))
 })

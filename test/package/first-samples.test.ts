@@ -1,26 +1,28 @@
-/** The first sample of each page of the guide, pasted into a new starter and opened in two Chromiums. */
+/** The first sample of each page of the guide, pasted into a plain Vite project and opened in two Chromiums. */
 import { basename } from 'node:path'
 import type { Page } from '@playwright/test'
 import { afterAll, beforeAll, it } from 'vitest'
 import { freePort } from '../../scripts/port.js'
-import { blocksOf, docPages } from '../recipes/blocks.js'
+import { blockOf, blocksOf, docPages } from '../recipes/blocks.js'
 import { everyNth } from '../thorough.js'
 import { atDesk, expect } from '../tools/desk.js'
 import { Project } from '../tools/project.js'
-import { copyReactStarter } from './offline-starter.js'
+import { enterAs, makePlainApp } from './plain-app.js'
 
 const shows = (page: Page, text: string | RegExp) => expect(page.locator('body')).toContainText(text)
 const press = (page: Page, name: string) => page.getByRole('button', { name }).click()
 const field = (page: Page) => page.getByRole('textbox')
+const says = (page: Page, text: string | RegExp) => expect(page.getByRole('status')).toHaveText(text)
 const sampleOf = (name: string) => blocksOf(`docs/guide/${name}.md`)[0]?.text ?? ''
 
 /** Page `a` has opened the sample, and `b` is blank. */
 type Story = (a: Page, b: Page) => Promise<void>
 
-/** The second page opens the link that the first one shows, or else the same address. */
-async function follow(a: Page, b: Page, first: string, second: string | RegExp): Promise<void> {
+/** The second page opens the link that the first one shows, or else the same address, and gives its name if it has one. */
+async function follow(a: Page, b: Page, first: string, second: string | RegExp, name?: string): Promise<void> {
   await shows(a, first)
   await b.goto(/Open (http\S+)/.exec(await a.locator('body').innerText())?.[1] ?? a.url())
+  if (name) await enterAs(b, name)
   await shows(b, second)
 }
 
@@ -34,10 +36,10 @@ async function typeInTurns(a: Page, b: Page): Promise<void> {
 
 const stories: Record<string, Story> = {
   async locks(a, b) {
-    await follow(a, b, 'Save', 'Waiting')
+    await follow(a, b, 'SaveAnn is editing', 'WaitingAnn is editing', 'Ben')
     await field(a).fill('Monday')
     await press(a, 'Save')
-    await shows(b, 'Save')
+    await shows(b, 'SaveBen is editing')
     await expect(field(b)).toHaveValue('Monday')
   },
   backups: (a, b) => follow(a, b, '1 written, 0 skipped', '1 written, 0 skipped'),
@@ -55,13 +57,10 @@ const stories: Record<string, Story> = {
     await shows(b, 'This page hosts')
   },
   async games(a, b) {
-    await follow(a, b, '21 sticks. Your turn', '21 sticks. Wait')
-    // The first page refuses a move until it has heard of the second seat.
-    await expect(async () => {
-      await press(a, 'Take 3')
-      expect(await a.locator('p').innerText()).toContain('18 sticks')
-    }).toPass({ timeout: 60_000 })
-    await shows(b, '18 sticks. Your turn')
+    await follow(a, b, 'Waiting for a second player', '21 sticks. Ann moves', 'Ben')
+    await shows(a, '21 sticks. Ann moves')
+    await press(a, 'Take 3')
+    await shows(b, '18 sticks. Ben moves')
   },
   guests: (a, b) => follow(a, b, 'Open http', 'Our plans'),
   'hidden-cards': (a, b) => follow(a, b, 'Open http', /Your card is [1-9]/),
@@ -70,23 +69,32 @@ const stories: Record<string, Story> = {
     await press(b, 'ready')
     await expect(b.getByText('webrtc').first()).toBeVisible()
   },
-  interruptions: (a, b) => follow(a, b, 'Ready', 'Ready'),
+  async interruptions(a, b) {
+    await follow(a, b, 'Answer', 'Answer')
+    await expect(b.getByRole('button', { name: 'Answer' })).toBeEnabled()
+  },
+  join: (a, b) => follow(a, b, 'Members: 1', 'Members: 2'),
   async mailbox(a, b) {
     await press(a, 'Take a ticket')
     const url = a.url()
-    await shows(a, 'Ticket 1Saved')
+    await shows(a, 'Ticket 1')
+    await says(a, 'Saved')
     await a.goto('about:blank')
     await b.goto(url)
     await press(b, 'Take a ticket')
-    await shows(b, 'Ticket 2Saved')
+    await shows(b, 'Ticket 2')
   },
   meeting: (a, b) => follow(a, b, 'pages: 1', 'pages: 2'),
   async offline(a, b) {
-    await follow(a, b, 'Our notes', 'Our notes')
+    await expect(field(a)).toHaveValue('Our trip')
+    await b.goto(a.url())
+    await expect(field(b)).toHaveValue('Our trip')
+    await field(a).fill('Porto')
+    await expect(field(b)).toHaveValue('Porto')
     const url = a.url()
     for (const page of [b, a]) await page.goto('about:blank')
     await b.goto(url)
-    await expect(b.locator('body')).toHaveText('Our notes')
+    await expect(field(b)).toHaveValue('Porto')
   },
   async pairing(a, b) {
     await follow(a, b, 'Open http', /^\S{80,}$/)
@@ -96,15 +104,15 @@ const stories: Record<string, Story> = {
     for (const page of [a, b]) await shows(page, 'Paired')
   },
   async presence(a, b) {
-    await follow(a, b, '', 'Ann')
+    await follow(a, b, '', 'Ann', 'Ben')
     await a.mouse.move(120, 80)
-    await expect(b.getByText('Ann')).toHaveCSS('left', '120px')
+    await expect(b.locator('body > div > span', { hasText: /^Ann$/ })).toHaveCSS('left', '120px')
   },
-  'private-rooms': (a, b) => follow(a, b, 'Members: 1', 'Members: 2'),
+  'private-rooms': (a, b) => follow(a, b, 'Open http', '2 people are here'),
   queues: (a, b) => follow(a, b, 'Results: 1', 'Results: 2'),
   async react(a, b) {
     await field(a).fill('Monday')
-    await follow(a, b, 'Likes: 0', 'Likes: 0')
+    await follow(a, b, 'Likes: 0', 'Ann is editing', 'Ben')
     await expect(field(b)).toHaveValue('Monday')
     await expect(field(b)).not.toBeEditable()
     for (const name of ['Likes', 'Finish']) for (const page of [a, b]) await press(page, name)
@@ -117,7 +125,12 @@ const stories: Record<string, Story> = {
     await press(b, 'Roll')
     await shows(a, /Fields: \d,\d$/)
   },
-  room: (a, b) => follow(a, b, 'Members: 1', 'Members: 2'),
+  async room(a, b) {
+    await follow(a, b, 'Ann is here', 'Ann is here', 'Ben')
+    await shows(a, 'Ben is here')
+    await b.goto('about:blank')
+    await shows(a, 'Ben is away')
+  },
   async 'semaphore-counter'(a, b) {
     await follow(a, b, 'Download', 'Download')
     const start = performance.now()
@@ -136,26 +149,28 @@ const stories: Record<string, Story> = {
   variables: typeInTurns,
   async yjs(a, b) {
     await field(a).fill('Monday')
-    await follow(a, b, 'Monday', 'Monday')
+    await follow(a, b, 'Monday', 'Monday', 'Ben')
+    await expect(b.locator('.cm-ySelectionInfo')).toHaveText('Ann')
   },
 }
 
 let app: Project
 beforeAll(async () => {
   app = new Project()
-  await copyReactStarter(app)
+  await makePlainApp(app)
 })
 afterAll(() => app.remove())
 
-it("each first sample passes the starter's type check, and that of the page on tests its `npm test`", async () => {
+it('each first sample passes the type check, and that of the page on tests passes in Vitest', async () => {
   const pages = docPages().filter((page) => page.startsWith('docs/guide/') && blocksOf(page).length > 0)
   expect(pages.map((page) => basename(page, '.md')).sort()).toEqual(
     [...Object.keys(stories), 'testing', 'tutorial'].sort(),
   )
   for (const name of Object.keys(stories)) app.write(`src/sample-${name}.tsx`, sampleOf(name))
+  for (const quote of ['askName', 'buzzer']) app.write(`src/readme-${quote}.ts`, blockOf('README.md', quote).text)
   app.write('src/room.test.ts', sampleOf('testing'))
   await app.run('npm', 'exec', '--no', 'tsc')
-  await app.run('npm', 'test')
+  await app.run('npm', 'exec', '--no', 'vitest', 'run')
 })
 
 // `test/recipes` runs each of these in the simulator too.
@@ -167,10 +182,10 @@ it('first samples work between two browsers', { timeout: 900_000 }, () =>
       for (const page of [a, b]) await page.goto('about:blank')
       app.write('src/main.tsx', `${sampleOf(name)}\ndocument.title = 'sample of ${name}'\n`)
       await expect.poll(served).toContain(`sample of ${name}`)
-      // A sample that takes the starter's room gets a new one, whose link the address then shows.
-      const takesRoom = sampleOf(name).includes('roomOptions')
-      await a.goto(takesRoom ? `${url}#new` : url)
-      if (takesRoom) await expect(a).not.toHaveURL(/#new$/)
+      // Some samples name the same room, so each gets a new one.
+      await a.goto(`${url}#new`)
+      await expect(a).not.toHaveURL(/#new$/)
+      if (sampleOf(name).includes('askName')) await enterAs(a, 'Ann')
       await story(a, b).catch((cause) => {
         throw new Error(`the first sample of ${name}.md has failed`, { cause })
       })

@@ -61,6 +61,11 @@ async function addPackages(app: Project): Promise<void> {
     '-C',
     'node_modules/comity',
   )
+  linkTools(app)
+}
+
+/** Gives `app` the packages of this repository. */
+export function linkTools(app: Project): void {
   for (const name of readdirSync(join(root, 'node_modules'))) {
     if (name === '.bin' || !name.startsWith('.'))
       symlinkSync(join(root, 'node_modules', name), join(app.folder, 'node_modules', name), 'junction')

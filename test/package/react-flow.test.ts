@@ -1,4 +1,4 @@
-/** The recipe of docs/reference/react-flow.md in a new React starter, in two Chromiums that are 80 ms apart. */
+/** The recipe of docs/reference/react-flow.md in a plain Vite project, in two Chromiums that are 80 ms apart. */
 import { join } from 'node:path'
 import process from 'node:process'
 import type { Page } from '@playwright/test'
@@ -11,15 +11,14 @@ import type { Room } from '../../src/index.js'
 import { blockOf, blocksOf } from '../recipes/blocks.js'
 import { everyNth } from '../thorough.js'
 import { atDesk, expect } from '../tools/desk.js'
-import { Project } from '../tools/project.js'
-import { exposeRoom } from './exposed-room.js'
-import { copyReactStarter } from './offline-starter.js'
+import { ours, Project } from '../tools/project.js'
+import { enterAs, makePlainApp } from './plain-app.js'
 import { Visitor } from './visitors.js'
 
 /** The page's own, which the test's copy of the app makes global. */
 declare const room: Room
 
-const [types = '', diagram = ''] = blocksOf('docs/reference/react-flow.md').map(({ text }) => text)
+const [types = '', diagram = '', main = ''] = blocksOf('docs/reference/react-flow.md').map(({ text }) => text)
 const box = (page: Page) => page.locator('.react-flow__node').first()
 const label = (page: Page) => box(page).getByRole('textbox')
 const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
@@ -45,14 +44,12 @@ async function grab(page: Page, node = box(page)) {
 let app: Project
 beforeAll(async () => {
   app = new Project()
-  await copyReactStarter(app)
+  await makePlainApp(app)
   app.write('src/types.ts', types)
   app.write('src/diagram.tsx', diagram)
   // With the mailbox, people who come in turn would not work apart.
-  app.write('src/room.ts', app.read('src/room.ts').replace(/.*(comity\/mailbox|mailbox: mailbox).*\n/g, ''))
-  const page = app.read('src/app.tsx').replace('<Note />', '<Diagram /><Note />')
-  app.write('src/app.tsx', `import { Diagram } from './diagram.tsx'\n${page}`)
-  exposeRoom(app)
+  const apart = main.replace('askName: true', "askName: true, server: false, signaling: '/signal'")
+  app.write('src/main.tsx', `${apart}Object.assign(window, { room })\n`)
 })
 afterAll(() => app.remove())
 
@@ -80,8 +77,10 @@ it('no drop snaps back, no letter is lost, and one of two people gets a box', { 
     defer(() => line.close())
     await Promise.all([rerouteWebRtc(a.context()), rerouteWebRtc(b.context(), line)])
     await a.goto(url)
+    await enterAs(a, 'Ann')
     await press(a, 'Add a box')
     await b.goto(await line.to(a.url()))
+    await enterAs(b, 'Ben')
     await expect(label(b)).toBeEditable()
     await expect.poll(() => line.datagrams).toBeGreaterThan(20)
     const untilFree = async () => {
@@ -107,7 +106,7 @@ it('no drop snaps back, no letter is lost, and one of two people gets a box', { 
     await b.keyboard.type('the ', { delay: 60 })
     for (const page of [b, a]) await expect(label(page)).toHaveValue('send the invoice')
     expect(await label(b).evaluate((input: HTMLInputElement) => input.selectionStart)).toBe(9)
-    await expect(box(a)).toContainText('is editing')
+    await expect(box(a)).toContainText('Ben is editing')
     await label(b).blur()
     await untilFree()
 
@@ -132,10 +131,7 @@ it('no drop snaps back, no letter is lost, and one of two people gets a box', { 
     await expect(a.getByText('◤')).toBeVisible()
     await expect(a.getByText('Saving…')).toBeHidden()
     // The picture of the manual.
-    await a
-      .locator('section')
-      .first()
-      .screenshot({ path: join(root, 'test-results/react-flow.png') })
+    await a.locator('main section').screenshot({ path: join(root, 'test-results/react-flow.png') })
     await b.reload()
     await expect(b.locator('input[value="ship the order"], input[value="send the invoice"]')).toHaveCount(2)
   }),
@@ -200,10 +196,11 @@ async function editOnTwoDays(ann: Visitor, ben: Visitor): Promise<void> {
   await ben.page.locator('.react-flow__node input[value=""]').fill('new on Tuesday')
   await ben.close()
   await ann.open(link)
-  expect(await ann.sees('Only this page is here').then(() => labelsOf(ann))).toEqual(['Monday', 'ben'])
+  await expect(fieldOf(ann, 'ann')).toHaveValue('Monday')
+  expect(await labelsOf(ann)).toEqual(['Monday', 'ben'])
   await ben.open(link)
   for (const one of [ben, ann]) {
-    await one.sees('2 pages are here')
+    await one.sees('2 here')
     await expect.poll(() => labelsOf(one)).toEqual(['Monday', 'Tuesday', 'new on Tuesday'])
     await expect(fieldOf(one, 'ben')).toHaveValue('Tuesday')
     expect(await one.page.evaluate(() => room.unmerged.current)).toEqual([])
@@ -211,26 +208,24 @@ async function editOnTwoDays(ann: Visitor, ben: Visitor): Promise<void> {
 }
 
 it.skipIf(process.platform === 'win32')(
-  "with the starter's `defaults`, a deleted box stays away, and edits outlast an outage and days apart",
+  'without a mailbox, a deleted box stays away, and edits outlast an outage and days apart',
   { timeout: 600_000 },
   async () => {
     const port = String(await freePort())
-    const url = await app.start(
-      process.execPath,
-      ['dev.js', '--host', '127.0.0.1', '--port', port],
-      `http://127.0.0.1:${port}/`,
-    )
+    const url = await app.start(ours('vite'), ['--host', '127.0.0.1', '--port', port], `http://127.0.0.1:${port}/`)
     // Outside the app, whose server watches its folder.
     const profiles = new Project()
     onTestFinished(() => profiles.remove())
     const [ann, ben] = [new Visitor(profiles.folder), new Visitor(profiles.folder)]
     await ben.open(url)
-    await ben.sees('Only this page is here')
+    await enterAs(ben.page, 'Ben')
+    await ben.sees('Add a box')
     await ben.page.evaluate(async () => {
       const places = { ann: { x: 300, y: 50 }, ben: { x: 300, y: 170 }, old: { x: 50, y: 170 } }
       for (const [label, position] of Object.entries(places)) await room.store.set(`box/${label}`, { label, position })
     })
     await ann.open(ben.page.url())
+    await enterAs(ann.page, 'Ann')
     await expect(fieldOf(ann, 'old')).toHaveValue('old')
 
     await deleteDuringDrag(ann, ben)

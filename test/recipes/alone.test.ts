@@ -1,6 +1,6 @@
-import { setImmediate as nextTask } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
 import type { JoinOptions, Room } from '../../src/index.js'
+import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
 import { createNetwork } from '../../src/testing/index.js'
 import { abroad, allInOne, night, ready, set, storeOf, visit } from '../scenario/apart.js'
 import {
@@ -10,9 +10,9 @@ import {
   failing,
   failure,
   guideOptions,
+  guideRoom,
   itRunsEveryBlock,
   RecipeStory,
-  starterRoom,
   threeTabs,
   uncaughtErrors,
   withoutMailbox,
@@ -44,8 +44,9 @@ it('a lone page shows its last title, says that it loads, and goes on from the s
   const shown = () => [...document.body.children].map(({ textContent }) => textContent)
   const join = async (_name: string, options: JoinOptions) => visit(story, options, b).page.room
   story.sim.mailbox.delay = () => 1_000
-  const started = story.watch(evaluate<Room>(blockOf(manual, 'words[reason]'), { document, join }, 'room'))
-  await nextTask() // The sample awaits its options before it joins.
+  const started = story.watch(
+    evaluate<Room>(blockOf(manual, 'words[reason]'), { document, options: guideOptions, join }, 'room'),
+  )
   await story.pass(3_000)
   expect(shown()).toEqual(['old', 'Loading'])
   const room = await story.end(started)
@@ -65,8 +66,7 @@ it('a lone page whose view has failed names the missing peer, and shows the next
     vi.spyOn(document.querySelector('h1') as Element, 'textContent', 'set').mockImplementationOnce(failing())
     return visit(story, { until: 'local', onWaiting }, b).page.room
   }
-  const started = story.watch(evaluate(blockOf(manual, 'words[reason]'), { document, join }))
-  await nextTask() // The sample awaits its options before it joins.
+  const started = story.watch(evaluate(blockOf(manual, 'words[reason]'), { document, options: guideOptions, join }))
   await story.pass(3_000)
   expect(onWaiting.mock.calls).toMatchObject([[{ reason: 'no-quorum', missing: [a.page.peerId] }]])
   visit(story, {}, a)
@@ -79,9 +79,33 @@ it('a lone page whose view has failed names the missing peer, and shows the next
 it('a room without a title shows the default, and stores none', async () => {
   const { story, a } = await threeTabs('default')
   const document = blankPage()
-  await story.run(a, blockOf(manual, 'words[reason]'), { document, join: async () => a.page.room })
+  await story.run(a, blockOf(manual, 'words[reason]'), {
+    document,
+    options: guideOptions,
+    join: async () => a.page.room,
+  })
   await story.until(() => document.body.textContent === 'Our notes')
   expect(await storeOf(story, a)).toEqual({})
+})
+
+it('a title that is typed offline shows at once, and is listed if it collides', async () => {
+  const { network, done, until } = await planWitnessedTrip()
+  const open = async (browser: string) => {
+    const given = { join: network.page(browser).join }
+    type Shown = { room: Room; input: { value: string; oninput(): Promise<unknown> } }
+    const { room, input } = await done(evaluate<Shown>(blockOf(manual, 'Our trip'), given, '{ room, input }'))
+    await until(() => input.value === 'Our trip')
+    return { room, input, type: (value: string) => done(Object.assign(input, { value }).oninput()) }
+  }
+  const [ann, ben] = [await open('ann'), await open('ben')]
+  await network.advance(3_000)
+  network.goOffline('ann')
+  await ann.type('Porto')
+  await ben.type('Rome')
+  expect([ann.input.value, ben.input.value]).toEqual(['Porto', 'Rome'])
+  network.goOnline('ann')
+  await until(() => ann.input.value === 'Rome' && ann.room.unmerged.current.length > 0)
+  expect(ann.room.unmerged.current).toMatchObject([{ key: 'title', value: 'Porto' }])
 })
 
 it('each conflict is settled once, after a failing question and a reload, and the loop ends at leave()', async () => {
@@ -104,7 +128,7 @@ it('each conflict is settled once, after a failing question and a reload, and th
 it('a backup fills another room', async () => {
   await using network = createNetwork()
   const { join } = network.page()
-  const earlier = await network.page().join(starterRoom.name, guideOptions)
+  const earlier = await network.page().join(guideRoom, guideOptions)
   await earlier.store.set('title', 'Trip')
   const result = "[written, skipped, await other.store.entries('')]"
   expect(await evaluate(blockOf(manual, 'other.import'), { join }, result)).toMatchObject([

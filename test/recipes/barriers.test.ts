@@ -1,6 +1,5 @@
 import { expect, it, vi } from 'vitest'
 import type { JoinOptions } from '../../src/index.js'
-import { observeSaving } from '../../src/mailbox/index.js'
 import { replicate } from '../../src/reducer/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { createNetwork } from '../../src/testing/index.js'
@@ -53,7 +52,7 @@ it('the game waits for its Start button, hides open moves, and counts each round
     const [tab, document] = [network.page(user), blankPage()]
     const join = (name: string, options: JoinOptions) => tab.join(name, { ...options, user })
     // The block ends when the game has started.
-    evaluate(blockOf(manual, 'Scissors'), { join, replicate, observeSaving, document }).catch(expect.unreachable)
+    evaluate(blockOf(manual, 'Scissors'), { join, replicate, document, yourName: user }).catch(expect.unreachable)
     // A page waits up to 15 s after others have left together.
     for (let ms = 0; ms < 20_000 && !document.querySelector('pre'); ms += 100) await network.advance(100)
     await network.settle()
@@ -65,26 +64,23 @@ it('the game waits for its Start button, hides open moves, and counts each round
     return { tab, press, button, text: () => [...document.querySelectorAll('pre, p')].map((one) => one.textContent) }
   }
   const host = await open('ada')
-  await host.press('Start')
+  expect([host.text(), host.button('Start')?.disabled]).toEqual([['Players: ada', ''], true])
   host.tab.close()
   const bob = await open('bob')
-  expect(bob.text()).toEqual(['Players: 2', '', 'Saved'])
+  expect(bob.text()).toEqual(['Players: ada, bob', ''])
   await bob.press('Start')
   await bob.press('Rock')
-  expect(bob.text()).toEqual(['Player 1: 0 \nYou: 0 ', 'Round 1: you have moved', 'Saved'])
+  expect(bob.text()).toEqual(['ada: 0 \nbob: 0 ', 'Round 1: you have moved'])
   bob.tab.close()
   const [ada, eve] = [await open('ada'), await open('eve')]
-  expect([eve.text(), eve.button('Rock')]).toEqual([
-    ['Player 1: 0 \nPlayer 2: 0 ', 'Round 1: 1 moved', 'Saved'],
-    undefined,
-  ])
+  expect([eve.text(), eve.button('Rock')]).toEqual([['ada: 0 \nbob: 0 ', 'Round 1: 1 moved'], undefined])
   await ada.press('Paper')
   await ada.press('Scissors')
   for (const { tab } of [ada, eve]) tab.close()
   const again = await open('bob')
-  expect(again.text()).toEqual(['Player 1: 1 Paper\nYou: 0 Rock', 'Round 2: 1 moved', 'Saved'])
+  expect(again.text()).toEqual(['ada: 1 Paper\nbob: 0 Rock', 'Round 2: 1 moved'])
   await again.press('Rock')
-  expect(again.text()).toEqual(['Player 1: 1 Scissors\nYou: 1 Rock', 'Round 3: 0 moved', 'Saved'])
+  expect(again.text()).toEqual(['ada: 1 Scissors\nbob: 1 Rock', 'Round 3: 0 moved'])
 })
 
 it('everyone who is here votes, from any tab, and a latecomer is offered the next round', async () => {

@@ -12,7 +12,7 @@ it('seats follow their users, a third person watches, and the game outlives its 
   await using network = createNetwork()
   const open = async (playerName: string) => {
     const [tab, document, showError] = [network.page(playerName), blankPage(), vi.fn()]
-    const given = { join: tab.join, replicate, document, showError }
+    const given = { join: tab.join, replicate, document, showError, yourName: playerName }
     const own = await evaluate<{ room: Room; take(count: number): Promise<void> }>(
       blockOf(page, "'nim'"),
       given,
@@ -29,11 +29,9 @@ it('seats follow their users, a third person watches, and the game outlives its 
   const again = await open('Ada')
   await again.take(1)
   await network.settle()
-  expect([again, ben, cy].map(({ document }) => document.querySelector('p')?.textContent)).toEqual([
-    '15 sticks. Wait.',
-    '15 sticks. Your turn.',
-    '15 sticks. Wait.',
-  ])
+  expect([again, ben, cy].map(({ document }) => document.querySelector('p')?.textContent)).toEqual(
+    Array(3).fill('15 sticks. Ben moves.'),
+  )
   expect([ada, ben, cy, again].map(({ showError }) => showError.mock.calls.length)).toEqual([1, 0, 1, 0])
 })
 

@@ -3,6 +3,9 @@ import { createRequire } from 'node:module'
 import { compileFunction } from 'node:vm'
 import { transformSync } from 'esbuild'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import * as app from '../../src/app/index.js'
+import { checkOptions } from '../../src/app/options.js'
+import { namesOf } from '../../src/app/people.js'
 import { checkJoin, type Joining } from '../../src/client/options.js'
 import * as comity from '../../src/index.js'
 import { mailbox } from '../../src/mailbox/index.js'
@@ -24,19 +27,32 @@ export type Given = Readonly<Record<string, unknown>>
 /** The options of a room that has signaling and no mailbox. */
 export const withoutMailbox = { defaults: '2027-02' } as const
 
-/** The four options that the guide assumes for each sample. */
+/** The name of the room that the samples share, whatever name each passes to `openRoom`. */
+export const guideRoom = 'stand-up'
+
+/** The four options, with which `openRoom` joins. */
 export const guideOptions = {
   ...withoutMailbox,
-  secret: await comity.createSecret('stand-up'),
+  secret: await comity.createSecret(guideRoom),
   signaling: '/signal',
   mailbox: mailbox('/signal'),
 } as const
 
-/** Stands in for the starter's `./room.ts`, which the samples import. `test/package` pastes them into the real one. */
-export const starterRoom = {
-  name: 'stand-up',
-  optionsOf: (secret: string, create: boolean) => ({ ...guideOptions, secret, create }) as const,
-  roomOptions: async (): Promise<comity.JoinOptions> => starterRoom.optionsOf(guideOptions.secret, true),
+type Join = (name: string, options: comity.JoinOptions) => comity.Room | Promise<comity.Room>
+
+/**
+ * Stands in for `openRoom` in a page without an address or a bar, and answers its question with `yourName`.
+ * `test/package/first-samples.test.ts` runs the real one.
+ */
+function openRoomBy(join: Join, yourName: string) {
+  return async (name: string, options: app.OpenRoomOptions = {}): Promise<comity.Room> => {
+    const opening = checkOptions({ bar: true, ...options })
+    // A story sets its own network.
+    const { relayFirst, secret, ...joining } = opening.join as comity.JoinOptions
+    const room = await join(secret ? name : guideRoom, { ...joining, secret: secret ?? guideOptions.secret })
+    if (opening.askName) void namesOf(room).get(room.user).set(yourName)
+    return room
+  }
 }
 
 /** From a page of a story to its server, ms: as the simulator's registrar has it. */
@@ -54,10 +70,11 @@ export function blankPage(): Document {
 /**
  * Runs a block as the body of an async function, without a tab. Resolves with the expression
  * `result`, which is evaluated after the last line and sees the block's own names. Imports come
- * from `given`, or else from `comity` and `starterRoom`.
+ * from `given`, or else from `comity` and `comity/app`. `openRoom` calls the given `join`, and names its person `yourName`.
  */
 export function evaluate<T = unknown>(block: Block, given: Given, result = 'undefined'): Promise<T> {
   const names: Record<string, unknown> = { ...given }
+  names['openRoom'] ??= openRoomBy((given['join'] ?? comity.join) as Join, String(given['yourName'] ?? 'Ann'))
   if (block.text.includes('document.body')) names['document'] ??= blankPage()
   const text = block.text.replace(/^const (\w+) = (async )?\(.*\) => .*[^{(\n]$/gm, (line, name) =>
     name in given ? '' : line,
@@ -67,7 +84,7 @@ export function evaluate<T = unknown>(block: Block, given: Given, result = 'unde
     .replace(/^import (type )?\{([^}]*)\} from '.*$/gm, (_line, isType, list: string) => {
       for (const name of list.split(',').map((item) => item.trim())) {
         if (isType || !name || name.startsWith('type ')) continue
-        names[name] ??= (comity as Given)[name] ?? (starterRoom as Given)[name]
+        names[name] ??= (comity as Given)[name] ?? (app as Given)[name]
         if (names[name] === undefined) throw new Error(`${block.at} imports ${name}, which the test does not give`)
       }
       return ''

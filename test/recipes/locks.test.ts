@@ -47,7 +47,7 @@ describe.each([
 async function openEditor(story: RecipeStory, tab: SimTab) {
   const document = blankPage()
   const started = story.start(tab, block('const labels'), { document })
-  await story.until(() => document.body.textContent === 'Save')
+  await story.until(() => document.querySelector('button')?.textContent === 'Save')
   const [input, button] = [...document.body.children] as [HTMLInputElement, HTMLButtonElement]
   return { started, input, button }
 }
@@ -59,6 +59,17 @@ it('joins and saves under the lock, and the next holder begins with that text', 
   button.click()
   await story.end(started)
   expect([(await openEditor(story, b)).input.value, button.textContent]).toEqual(['edited', 'Done'])
+})
+
+it('a waiting page names the holder, and the next one', async () => {
+  const story = new RecipeStory('holder')
+  const [a, b] = (await story.open(1, 1)) as [SimTab, SimTab]
+  const { button } = await openEditor(story, a)
+  const document = blankPage()
+  story.start(b, block('const labels'), { document, yourName: 'Ben' })
+  await story.until(() => document.body.textContent === 'WaitingAnn is editing')
+  button.click()
+  await story.until(() => document.body.textContent === 'SaveBen is editing')
 })
 
 it.each(endings)('the first sample holds its lock during the save, and none after %s', async (ending) => {

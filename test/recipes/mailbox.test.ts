@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { observeSummary } from '../../src/app/index.js'
 import type { JoinOptions, Room } from '../../src/index.js'
 import * as entry from '../../src/mailbox/index.js'
 import { planTrip } from '../../src/mailbox/test-trip.js'
@@ -6,51 +7,49 @@ import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
 const manual = ['docs/guide/mailbox.md', 'docs/reference/mailbox.md']
 
+/** A page with the first sample. `line` is the text of its bar. */
+async function openTickets({ network, done }: Awaited<ReturnType<typeof planTrip>>, name: string) {
+  const page = network.page(name)
+  const { button, room } = await done(
+    evaluate<{ button: HTMLElement; room: Room }>(blockOf(manual, 'tickets'), { join: page.join }, '{ button, room }'),
+  )
+  const summary = observeSummary(room)
+  return { page, button, line: () => summary.current.text }
+}
+
 it('gives people who come in turn one ticket each, and says when only this device has one', async () => {
-  const { network, done, until } = await planTrip()
+  const trip = await planTrip()
+  const { network, until } = trip
   for (const [i, name] of ['ann', 'ben', 'ann', 'cat'].entries()) {
-    const page = network.page(name)
-    const given = { ...entry, join: page.join }
-    const { button, hint } = await done(
-      evaluate<Record<'button' | 'hint', HTMLElement>>(blockOf(manual, 'tickets'), given, '{ button, hint }'),
-    )
-    await until(() => hint.textContent === 'Saved')
+    const { page, button, line } = await openTickets(trip, name)
+    await until(() => line().startsWith('Saved'))
     if (name === 'cat') network.cutMailbox()
     button.click()
-    await until(() => hint.textContent === 'Saving…')
-    await until(() => hint.textContent !== 'Saving…')
+    await until(() => line().startsWith('Saving…'))
+    await until(() => !line().startsWith('Saving…'))
     expect(button.textContent).toBe(`Ticket ${i + 1}`)
-    expect(hint.textContent).toMatch(name === 'cat' ? /^Only on this device$/ : /^Saved$/)
+    expect(line()).toMatch(name === 'cat' ? /^Only on this device/ : /^Saved$/)
     page.crash()
   }
 })
 
 it('says "Saved" only after the work of an earlier visit has gone out', async () => {
-  const { network, done, until } = await planTrip()
-  async function open(name: string) {
-    const page = network.page(name)
-    const given = { ...entry, join: page.join }
-    const shown = evaluate<Record<'button' | 'hint', HTMLElement>>(
-      blockOf(manual, 'tickets'),
-      given,
-      '{ button, hint }',
-    )
-    return { page, ...(await done(shown)) }
-  }
-  const first = await open('ann')
-  await until(() => first.hint.textContent === 'Saved')
+  const trip = await planTrip()
+  const { network, until } = trip
+  const first = await openTickets(trip, 'ann')
+  await until(() => first.line() === 'Saved')
   network.cutMailbox()
   first.button.click()
-  await until(() => first.hint.textContent === 'Only on this device')
+  await until(() => first.line().startsWith('Only on this device'))
   expect(first.button.textContent).toBe('Ticket 1')
   first.page.crash()
   network.healMailbox()
   await network.advance(3_000)
-  const back = await open('ann')
-  await until(() => back.hint.textContent === 'Saved')
+  const back = await openTickets(trip, 'ann')
+  await until(() => back.line().startsWith('Saved'))
   back.page.crash()
   await network.advance(3_000)
-  const ben = await open('ben')
+  const ben = await openTickets(trip, 'ben')
   ben.button.click()
   await until(() => ben.button.textContent?.startsWith('Ticket'))
   expect(ben.button.textContent).toBe('Ticket 2')

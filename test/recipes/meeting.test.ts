@@ -17,7 +17,7 @@ import { createSecret, type Room } from '../../src/node/index.js'
 import { createNodeRooms } from '../../src/node/rooms.js'
 import { nostr } from '../../src/nostr/index.js'
 import { startRelay } from '../../src/nostr/test-relay.js'
-import { blockOf, evaluate, itRunsEveryBlock, threeTabs, withoutMailbox } from './harness.js'
+import { blockOf, evaluate, itRunsEveryBlock, threeTabs } from './harness.js'
 
 const manual = ['docs/guide/meeting.md', 'docs/reference/meeting.md']
 const mosquitto = findMosquitto()
@@ -109,7 +109,7 @@ it('two peers meet at the signaling server of y-webrtc, and a break is reported'
 })
 
 it('a page counts the connected pages', async () => {
-  const { story, a, b } = await threeTabs('lobby', withoutMailbox)
+  const { story, a, b } = await threeTabs('lobby')
   const body = await story.run<Element>(a, blockOf(manual, "'lobby'"), {}, 'document.body')
   await story.leave(b)
   await story.pass(1_000)

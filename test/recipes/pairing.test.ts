@@ -3,7 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import type { JoinOptions, Room } from '../../src/index.js'
 import { join as joinInNode } from '../../src/node/index.js'
 import { createPairing, type Pairing } from '../../src/pairing/index.js'
-import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
+import { blockOf, evaluate, guideOptions, itRunsEveryBlock } from './harness.js'
 
 const manual = ['docs/guide/pairing.md', 'docs/reference/pairing.md']
 
@@ -34,12 +34,19 @@ class CalmConnection extends RTCPeerConnection {
 it('pairs two devices, which then share a lock and a value', async () => {
   vi.stubGlobal('RTCPeerConnection', CalmConnection)
   onTestFinished(() => void vi.unstubAllGlobals())
-  const join = (name: string, options: JoinOptions) => joinInNode(name, options as never)
   const [first, second] = [screen(), screen()]
   const run = (link: string, given: object) =>
     evaluate<{ room: Room; pairing: Pairing }>(
       blockOf(manual, 'pairing.invite()'),
-      { join, createPairing, location: new URL(link), ...given },
+      {
+        // As `openRoom` does, the page with a link founds no room.
+        join: (name: string, options: JoinOptions) =>
+          joinInNode(name, { ...options, create: !link.includes('#') } as never),
+        inviteLink: () => `${link}#invite=${guideOptions.secret}`,
+        createPairing,
+        location: new URL(link),
+        ...given,
+      },
       '{ room, pairing }',
     )
   const [a, b] = await Promise.all([

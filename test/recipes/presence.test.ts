@@ -11,10 +11,12 @@ it.each(['reload', 'leave'] as const)('a cursor moves after a failed drawing, an
   const errors = uncaughtErrors()
   const open = async (tab: SimTab) => {
     const document = blankPage()
-    vi.spyOn(document.body, 'replaceChildren').mockImplementationOnce(failing())
+    const layer = document.createElement('div')
+    vi.spyOn(layer, 'replaceChildren').mockImplementationOnce(failing())
+    vi.spyOn(document, 'createElement').mockReturnValueOnce(layer)
     await story.run(tab, block('onpointermove'), { document })
     const drawn = () =>
-      [...document.querySelectorAll('p')].map(({ textContent, style }) => [textContent, style.left, style.top])
+      [...document.querySelectorAll('span')].map(({ textContent, style }) => [textContent, style.left, style.top])
     return { drawn, move: () => document.onpointermove?.({ pageX: 3, pageY: 4 } as PointerEvent) }
   }
   const [ann, bob] = [await open(a), await open(b)]

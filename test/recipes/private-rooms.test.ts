@@ -5,32 +5,31 @@ import { createSecret, type Room, roomAddress } from '../../src/index.js'
 import { mailbox } from '../../src/mailbox/index.js'
 import { blockOf, evaluate, guideOptions, itRunsEveryBlock, RecipeStory } from './harness.js'
 
-const manual = ['docs/guide/private-rooms.md', 'docs/reference/private-rooms.md']
-const signaling = 'wss://signal.example.org'
+const manual = ['docs/guide/private-rooms.md', 'docs/guide/join.md', 'docs/reference/private-rooms.md']
 /** Checks name and secret as `join` does, and gives the address of the room. */
 const join = (name: string, { secret }: { secret: string }) => roomAddress(name, secret)
 
-async function open(link: string) {
-  const given = { join, signaling, mailbox, location: new URL(link), showCutLink: () => 'cut', showWaiting() {} }
-  return evaluate(blockOf(manual, 'openInvitation'), given, 'await openInvitation()')
-}
-
-it('a link leads to the room of its maker, and each cut of it says so', async () => {
-  const made = { room: '', link: 'https://app.example.org/' }
-  await evaluate(blockOf(manual, 'replaceState'), {
-    location: new URL(made.link),
-    history: { replaceState: (_state: null, _title: string, hash: string) => (made.link += hash) },
-    addEventListener() {},
-    mailbox,
-    async join(name: string, options: { secret: string }) {
-      made.room = await join(name, options)
-      return { members: { subscribe() {} } }
-    },
-  })
-  expect(new URL(made.link).search).toBe('')
-  expect(await open(made.link)).toBe(made.room)
-  for (let end = made.link.indexOf('#'); end < made.link.length; end += 1)
-    expect(await open(made.link.slice(0, end))).toBe('cut')
+it('a link of `join` leads to the room of its maker, and founds no other', async () => {
+  async function open(link: string) {
+    const opened = { room: '', create: false, link }
+    await evaluate(blockOf(manual, 'replaceState'), {
+      location: new URL(link),
+      history: {
+        replaceState: (_state: null, _title: string, hash: string) => (opened.link = new URL(hash, link).href),
+      },
+      addEventListener() {},
+      mailbox,
+      async join(name: string, options: { secret: string; create: boolean }) {
+        Object.assign(opened, { room: await join(name, options), create: options.create })
+        return { members: { subscribe() {} } }
+      },
+    })
+    return opened
+  }
+  const made = await open('https://app.example.org/')
+  expect([new URL(made.link).search, made.create]).toEqual(['', true])
+  expect(await open(made.link)).toEqual({ ...made, create: false })
+  await expect(open(made.link.slice(0, -1))).rejects.toMatchObject({ name: 'RoomAuthError', reason: 'secret' })
 })
 
 it('one link opens a room for each document, the same in each page', async () => {
@@ -83,4 +82,4 @@ it("revoked tickets end the guests of the leaver's open tab, and admit no furthe
   await expect(soon(network.page().visit(ticket))).rejects.toMatchObject({ name: 'TicketError' })
 })
 
-itRunsEveryBlock(manual)
+itRunsEveryBlock(manual, { inviteLink: 'it needs an address: test/package/first-samples.test.ts runs it' })

@@ -13,7 +13,7 @@ import * as hooks from '../../src/react/index.js'
 import { eventually, render, type View } from '../../src/react/test-render.js'
 import { replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
-import { blockOf, evaluate, guideOptions, itRunsEveryBlock, starterRoom } from './harness.js'
+import { blockOf, evaluate, guideOptions, guideRoom, itRunsEveryBlock } from './harness.js'
 
 // Only the DOM of jsdom: as an environment it also replaces `URL` and `Uint8Array`, which esbuild and the harness need.
 await vi.hoisted(async () => {
@@ -32,13 +32,13 @@ beforeEach(async () => {
   network = createNetwork()
   const mine = network.page()
   mine.install()
-  other = await network.page().join(starterRoom.name, guideOptions)
-  own = await mine.join(starterRoom.name, guideOptions)
+  other = await network.page().join(guideRoom, guideOptions)
+  own = await mine.join(guideRoom, guideOptions)
 })
 afterEach(() => network.close())
 
 function component(name: string): Promise<React.FC<Record<string, unknown>>> {
-  const page = { createRoot: () => ({ render() {} }), location: window.location }
+  const page = { createRoot: () => ({ render() {} }), openRoom: () => own }
   return evaluate(blockOf(manual, `function ${name}(`), { ...page, ...hooks, React, useState: React.useState }, name)
 }
 
@@ -63,7 +63,7 @@ it('the agenda has one editor at a time, counts each like, and goes on when both
   const mine = render(drawn.mock.lastCall?.[0])
   await mine.until(/Likes: 0/)
   const theirs = renderIn(
-    await network.page().join(starterRoom.name, await starterRoom.roomOptions()),
+    await network.page().join(guideRoom, guideOptions),
     React.createElement(await component('Agenda')),
   )
   const [field, theirField] = [mine, theirs].map(({ element }) => element.querySelector('input'))
@@ -71,6 +71,7 @@ it('the agenda has one editor at a time, counts each like, and goes on when both
   type(field ?? null, 'mine')
   expect(field?.value).toBe('mine')
   await eventually(() => expect([theirField?.value, theirField?.readOnly]).toEqual(['mine', true]))
+  await theirs.until(/^Ann is editing/)
   field?.dispatchEvent(new window.Event('focusout', { bubbles: true }))
   await eventually(() => expect(theirField?.readOnly).toBe(false))
   for (const { element } of [mine, theirs]) {
@@ -106,7 +107,7 @@ it('the agenda waits for a person who enters after the first click, and counts t
   for (const view of [first, second]) await eventually(() => expect(finishOf(view)?.disabled).toBe(false))
   finishOf(first)?.click()
   await eventually(() => expect(finishOf(first)?.disabled).toBe(true))
-  const late = renderIn(await network.page().join(starterRoom.name, guideOptions), agenda)
+  const late = renderIn(await network.page().join(guideRoom, guideOptions), agenda)
   await eventually(() => expect(finishOf(late)?.disabled).toBe(false))
   first.show(null)
   finishOf(second)?.click()
@@ -122,7 +123,7 @@ it('the agenda waits for a person who enters after the first click, and counts t
 
 it('the agenda shows an offline click as pending, and counts it when the page is back', async () => {
   const agenda = React.createElement(await component('Agenda'))
-  const phone = await network.page('phone').join(starterRoom.name, guideOptions)
+  const phone = await network.page('phone').join(guideRoom, guideOptions)
   const [mine, theirs] = [renderIn(phone, agenda), renderIn(other, agenda)]
   const finishOf = ({ element }: View) => element.querySelectorAll('button')[1]
   for (const view of [mine, theirs]) await eventually(() => expect(finishOf(view)?.disabled).toBe(false))
@@ -138,12 +139,9 @@ it('the agenda shows an offline click as pending, and counts it when the page is
   for (const { until } of [mine, theirs]) await until(/item 2$/)
 })
 
-it.each([
-  ['Keep', 'mine'],
-  ['Discard', 'theirs'],
-])('the agenda offers an offline text that has collided, and %s ends the conflict', async (choice, title) => {
-  const phone = await network.page('phone').join(starterRoom.name, guideOptions)
-  const { element, until } = renderIn(phone, React.createElement(await component('Agenda')))
+it('an offline text of the agenda that has collided is listed for the bar', async () => {
+  const phone = await network.page('phone').join(guideRoom, guideOptions)
+  const { element } = renderIn(phone, React.createElement(await component('Agenda')))
   const field = () => element.querySelector('input')
   await eventually(() => expect(field()?.readOnly).toBe(false))
   network.goOffline('phone')
@@ -154,11 +152,8 @@ it.each([
   await other.store.set('title', 'theirs')
   network.goOnline('phone')
   await network.advance(8_000)
-  await until(/item 1Not saved: mineKeepDiscard$/)
-  const buttons = [...element.querySelectorAll('button')]
-  buttons.find(({ textContent }) => textContent === choice)?.click()
-  await until(/item 1$/)
-  expect((await other.store.get('title'))?.value).toBe(title)
+  await eventually(() => expect(phone.unmerged.current).toMatchObject([{ key: 'title', value: 'mine' }]))
+  expect(field()?.value).toBe('theirs')
 })
 
 it("a guest's board follows the title, and says when it is not live or has ended", async () => {
@@ -220,7 +215,7 @@ it('both pages take from the same sticks, until a later version opens them', asy
   await mine.until('Take 3 of 21')
   mine.element.querySelector('button')?.click()
   await Promise.all([mine.until('Take 3 of 18'), theirs.until('Take 3 of 18')])
-  replicate(await network.page().join(starterRoom.name, guideOptions), 'sticks', {
+  replicate(await network.page().join(guideRoom, guideOptions), 'sticks', {
     version: 1,
     initial: 21,
     reduce: (left: number) => left,
@@ -273,4 +268,5 @@ itRunsEveryBlock(manual, { 'interface Register': 'it has only types' })
 itRunsEveryBlock('docs/reference/react-flow.md', {
   'interface Register': 'test/package/react-flow.test.ts compiles it',
   'function Diagram': 'test/package/react-flow.test.ts runs it in two browsers',
+  createRoot: 'test/package/react-flow.test.ts runs it in two browsers',
 })

@@ -2,7 +2,7 @@
 import { JSDOM } from 'jsdom'
 import { expect, it, vi } from 'vitest'
 import type { Room } from '../../src/index.js'
-import { mailbox, observeSaving } from '../../src/mailbox/index.js'
+import { observeSaving } from '../../src/mailbox/index.js'
 import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
@@ -55,18 +55,19 @@ it('a player whose only partner has vanished plays on', async () => {
   await ben.says('Your answer!')
 })
 
-it('with the four options, a link opens the work of a person who has left', async () => {
+it('the lines for an existing app show the title of a person who has left', async () => {
   const { network, done, until } = await planWitnessedTrip()
-  const location = new URL('https://app.example.org/')
-  const block = blockOf('README.md', 'createSecret')
-  // Not in `done`: `createSecret` takes real time, in which an empty network can skip any virtual time.
-  const open = (join: unknown) => evaluate<Room>(block, { join, location, mailbox }, 'room')
+  const log = vi.fn()
+  const open = (join: unknown) =>
+    done(evaluate<Room>(blockOf('README.md', 'askName'), { join, console: { log } }, 'room'))
   const ann = network.page('ann')
   const room = await open(ann.join)
-  await done(room.store.set('city', 'Porto'))
+  await done(room.variable('title').set('Porto'))
   await until(() => observeSaving(room).current.state === 'saved')
   ann.crash()
-  expect(await done((await open(network.page('ben').join)).store.get('city'))).toMatchObject({ value: 'Porto' })
+  log.mockClear()
+  await open(network.page('ben').join)
+  await until(() => log.mock.lastCall?.[0] === 'Porto')
 })
 
-itRunsEveryBlock('README.md')
+itRunsEveryBlock('README.md', { 'comity/vite': 'it is the configuration of test/package/first-samples.test.ts' })

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { JoinOptions } from '../../src/index.js'
 import { type Replicated, replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
-import { blockOf, evaluate, guideOptions, itRunsEveryBlock, starterRoom } from './harness.js'
+import { blockOf, evaluate, guideOptions, guideRoom, itRunsEveryBlock } from './harness.js'
 
 const manual = ['docs/guide/reducer.md', 'docs/reference/reducer.md']
 const block = (quote: string) => blockOf(manual, quote)
@@ -18,7 +18,7 @@ beforeEach(() => {
 afterEach(() => network.close())
 
 const enter = (user: string, options?: JoinOptions) =>
-  network.page(user).join(starterRoom.name, { ...guideOptions, user, ...options })
+  network.page(user).join(guideRoom, { ...guideOptions, user, ...options })
 async function race(user: string, options?: JoinOptions) {
   const [room, draw] = [await enter(user, options), vi.fn()]
   const game = await evaluate<Race>(
@@ -72,7 +72,7 @@ it('the turn passes on when its player has gone', async () => {
   const pages = ['ada', 'ben', 'cy'].map((user) => network.page(user))
   const games: Turns[] = []
   for (const tab of pages) {
-    const room = await tab.join(starterRoom.name, { ...guideOptions, user: tab.browser })
+    const room = await tab.join(guideRoom, { ...guideOptions, user: tab.browser })
     games.push(await evaluate<Turns>(block("'turns'"), { room, replicate }, 'turns'))
     await network.advance(1_000)
   }
@@ -127,7 +127,7 @@ describe('after a merge', () => {
     await cy.game.dispatch('late roll')
     await ada.game.dispatch('roll')
     // Cy also rolls in the other group, from a tab in Ben's browser.
-    const room = await network.page('ben').join(starterRoom.name, { ...guideOptions, ...options, user: 'cy' })
+    const room = await network.page('ben').join(guideRoom, { ...guideOptions, ...options, user: 'cy' })
     await evaluate(block('interface Race'), { join: () => room, replicate }, 'button.onclick()')
     await meet()
     expect([showDropped.mock.calls, showError.mock.calls]).toEqual([[['late roll', 'It is not your turn']], []])

@@ -1,44 +1,25 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { observeSaving } from '../../src/mailbox/index.js'
 import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { createNetwork } from '../../src/testing/index.js'
-import {
-  blankPage,
-  blockOf,
-  evaluate,
-  failing,
-  failure,
-  guideOptions,
-  itRunsEveryBlock,
-  RecipeStory,
-  threeTabs,
-} from './harness.js'
+import { blankPage, blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
 const manual = ['docs/guide/room.md', 'docs/guide/interruptions.md', 'docs/reference/room.md']
 const block = (quote: string) => blockOf(manual, quote)
 
-it('joins with valid options, as the same peer after a reload', async () => {
-  const { story, a } = await threeTabs('joining', { ...guideOptions, state: { name: 'Ann' } })
-  const { peerId } = a.page
-  a.reload()
-  const result = 'room.ready.then(() => [room.status, room.peerId])'
-  expect(await story.run(a, block('other members see it'), {}, result)).toEqual(['ready', peerId])
-})
-
-it('shows each person once, until their page closes', async () => {
+it('lists each person once, and as away when her pages have closed', async () => {
   await using network = createNetwork()
-  const [ann, ben] = [network.page(), network.page()]
-  const room = await ann.join('r', { state: 'Ann' })
-  await ben.join('r', { state: 'Ben' })
-  await network.page(ann.browser).join('r', { state: 'Ann' })
-  let people: string[] = []
-  await evaluate(block('showPeople'), { room, showPeople: (states: string[]) => (people = states.sort()) })
-  await network.settle()
-  expect(people).toEqual(['Ann', 'Ben'])
-  ben.close()
-  await network.settle()
-  expect(people).toEqual(['Ann'])
+  const open = async (yourName: string) => {
+    const [page, document] = [network.page(yourName), blankPage()]
+    await evaluate(block('isHere'), { join: page.join, document, yourName })
+    await network.advance(3_000)
+    return { page, lines: () => document.body.textContent.split('\n').sort() }
+  }
+  const [ann, ben, secondTab] = [await open('Ann'), await open('Ben'), await open('Ben')]
+  expect(ann.lines()).toEqual(['Ann is here', 'Ben is here'])
+  for (const { page } of [ben, secondTab]) page.close()
+  await network.advance(10_000)
+  expect(ann.lines()).toEqual(['Ann is here', 'Ben is away'])
 })
 
 it('loads the stored title after a reload, and goes on after a failing subscriber', async () => {
@@ -74,29 +55,31 @@ it('hears of a lost quorum, a new history and leave()', async () => {
   expect(report).not.toHaveBeenCalled()
 })
 
-it('the banner asks for a reload when the room has failed', async () => {
+it('the button pauses when the room has failed', async () => {
   const { story, a } = await threeTabs('failed')
   const document = blankPage()
-  await story.run(a, block('Reconnecting…'), { document })
+  await story.run(a, block("'Answer'"), { document })
   const { condition } = a.browser.disks.get(a.page.peerId) ?? expect.fail()
   condition.isFull = true
   story.watch(a.page.room.store.set('title', 'too much'))
   await story.until(() => a.page.room.status === 'failed')
   await story.pass(100)
-  expect(document.body.textContent).toBe(`Please reload: ${a.page.room.error?.message}`)
+  expect(document.querySelector('button')?.disabled).toBe(true)
 })
 
-it('shows the banner only while the page is cut off', async () => {
+it('pauses the button only while the page is cut off', async () => {
   const story = new RecipeStory('banner', { registrar: true })
   const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
   const document = blankPage()
-  await story.run(a, block('Reconnecting…'), { document })
-  await story.until(() => document.body.textContent === 'Ready')
+  await story.run(a, block("'Answer'"), { document })
+  const isPaused = () => document.querySelector('button')?.disabled === true
+  await story.pass(100)
+  expect(isPaused()).toBe(false)
   story.cutOff(a, [b, c])
-  await story.until(() => document.body.textContent === 'Reconnecting…')
+  await story.until(isPaused)
   expect(a.page.room.status).toBe('no-quorum')
   story.heal()
-  await story.until(() => document.body.textContent === 'Ready', 30_000)
+  await story.until(() => !isPaused(), 30_000)
 })
 
 it('a spectator gives up its vote, and takes it again', async () => {
@@ -113,8 +96,8 @@ it('a spectator gives up its vote, and takes it again', async () => {
 it('says "Saved" only once the mailbox has a write', async () => {
   const { enter, network, until } = await planWitnessedTrip()
   const [{ room, set }, show] = [await enter('ann'), vi.fn()]
-  const shows = (text: string) => until(() => show.mock.lastCall?.[0] === text)
-  await evaluate(blockOf('docs/guide/room.md', 'observeSaving'), { room, observeSaving, show })
+  const shows = (text: string) => until(() => show.mock.lastCall?.[0].startsWith(text))
+  await evaluate(blockOf('docs/guide/room.md', 'observeSummary'), { room, show })
   await shows('Saved')
   await set('k', 1)
   for (const text of ['Saving…', 'Saved']) await shows(text)

@@ -8,8 +8,8 @@ import {
   failing,
   failure,
   guideOptions,
+  guideRoom,
   itRunsEveryBlock,
-  starterRoom,
   threeTabs,
   uncaughtErrors,
 } from './harness.js'
@@ -121,9 +121,9 @@ it.each(['reload', 'leave'] as const)('the ephemeral key ends with a %s', async 
 it('an ephemeral key comes back after each sleep of its page, and ends with leave()', async () => {
   const network = createNetwork()
   onTestFinished(network.close)
-  const other = await network.page().join(starterRoom.name, guideOptions)
+  const other = await network.page().join(guideRoom, guideOptions)
   const page = network.page()
-  const room = await page.join(starterRoom.name, { ...guideOptions, role: 'learner' })
+  const room = await page.join(guideRoom, { ...guideOptions, role: 'learner' })
   const online = other.store.observe('online/ann')
   const seen: unknown[] = []
   online.subscribe((found) => seen.push(Boolean(found)))

@@ -75,24 +75,21 @@ it('a page without a majority has its saved title after a reload', async () => {
   expect(title.current).toBe('offline')
 })
 
-it('a newcomer to a room with 4 MB sets no default over the real title', async () => {
+it('a newcomer to a room with 4 MB has the real title once `synced` resolves', async () => {
   const story = new RecipeStory('default', { registrar: true })
   const [a] = (await story.open(1)) as [SimTab]
-  const block = blockOf(manual, 'title.synced')
-  const run = (tab: SimTab, suggestTitle: () => unknown) => story.run(tab, block, { suggestTitle }, 'title.current')
-  await expect(run(a, failing())).rejects.toBe(failure)
-  expect(await run(a, () => 'real')).toBe('real')
+  const read = (tab: SimTab) => {
+    const title = tab.page.room.variable('title')
+    return story.watch(title.synced.then(() => title.current))
+  }
+  await story.settle(a.page.room.variable('title').set('real'))
   await story.settle(
     Promise.all(Array.from({ length: 64 }, (_, i) => a.page.room.variable(`${i}`).set('x'.repeat(64_000)))),
   )
   const b = story.sim.openTab(story.sim.createBrowser())
-  expect(await run(b, failing())).toBe('real')
+  expect(await story.end(read(b))).toBe('real')
   await story.reload(b)
-  expect(await run(b, failing())).toBe('real')
-  await story.reload(b)
-  const waiting = story.start(b, block, { suggestTitle: failing() })
-  await story.leave(b)
-  await expect(story.end(waiting)).rejects.toThrow(RoomLeftError)
+  expect(await story.end(read(b))).toBe('real')
 })
 
 it('a list shows what is added and removed, through a failing view, a reload and a leave', async () => {

@@ -56,7 +56,8 @@ export async function shareNote(
         String(await freePort()),
       )
       expect(await (await a.goto(url))?.text()).toContain('Opening')
-      await b.goto(url)
+      await expect(a).toHaveURL(/#invite=/)
+      await b.goto(a.url())
       for (const [writer, reader, text] of [
         [a, b, 'Ship it'],
         [b, a, 'Tomorrow'],
