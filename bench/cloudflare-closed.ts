@@ -7,6 +7,7 @@ import { Bench, enterMessage, type RawClient } from '../src/signaling/test-kit.j
 import { setup } from '../test/cloudflare/app.js'
 import { type LinkKind, People } from '../test/cloudflare/people.js'
 import { type Counts, Workerd } from '../test/cloudflare/workerd.js'
+import { enterAs } from '../test/package/bar.js'
 import type { Table } from './result.js'
 import { median } from './samples.js'
 
@@ -28,6 +29,7 @@ async function measureUse(
 ): Promise<Record<'meeting' | 'hour', string[]>> {
   const [workerd, people] = [await new Workerd().start(), new People()]
   const [ada] = link === 'alone' ? [await people.open(workerd.origin)] : await people.meet(workerd.origin, link)
+  if (link === 'alone') await enterAs(ada, 'Ada')
   await ada.getByLabel('Note').focus()
   await sleep(settleMs)
   const before = await workerd.counts()

@@ -1,16 +1,20 @@
+import { comity } from 'comity/vite'
 import { defineConfig } from 'vite'
-import { signaling } from './signaling.ts'
+import { meeting } from './meeting.ts'
+import { pwa } from './pwa.ts'
 
-export default defineConfig({
+export default defineConfig(({ mode }) => ({
   // Relative addresses let the build run in any folder of a static host.
   base: './',
-  plugins: [signaling()],
-  // Not Vite's 5173, where the service worker of Comity's demo or of another app may answer.
+  // `npm run lan` builds in the mode `development`. Browsers refuse a service worker with its certificate.
+  plugins: [comity({ printCommand: false }), meeting(), mode !== 'development' && pwa()],
+  // Not Vite's 5173 and 4173, where the service worker of Comity's demo or of another app may answer.
   server: { port: 5273 },
+  preview: { port: 5274 },
   build: {
     rolldownOptions: {
       // The editor gets a file of its own, which browsers keep when only the app changes.
       output: { codeSplitting: { groups: [{ name: 'editor', test: /codemirror/ }] } },
     },
   },
-})
+}))

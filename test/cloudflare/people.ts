@@ -3,6 +3,7 @@ import { type Browser, chromium, type Page } from '@playwright/test'
 import { chromiumArgs } from '../../scripts/chromium.js'
 import type { Room } from '../../src/index.js'
 import { testChromium } from '../chromium.js'
+import { enterAs } from '../package/bar.js'
 import { expect } from '../tools/desk.js'
 
 /** The page's own, which the test's copy of the app makes global. */
@@ -32,9 +33,10 @@ export class People {
   /** The first person makes a room in the starter, and invites the second. */
   async meet(url: string, link: LinkKind = 'webrtc'): Promise<[Page, Page]> {
     const ada = await this.open(url, link)
-    await sees(ada, 'Only this page is here')
+    await enterAs(ada, 'Ada')
     const ben = await this.open(ada.url(), link)
-    await sees(ben, '2 pages are here')
+    await enterAs(ben, 'Ben')
+    await sees(ben, '2 here')
     await expect.poll(() => ben.evaluate(() => room.members.current.flatMap(({ link }) => link ?? []))).toEqual([link])
     return [ada, ben]
   }
@@ -65,7 +67,7 @@ export async function work(ada: Page, ben: Page): Promise<void> {
   await ada.getByLabel('Note').fill('Ship it')
   await sees(ben, 'Ship it')
   await press(ada, 'Speak')
-  await sees(ben, 'Another page speaks')
+  await sees(ben, 'Ada speaks')
   await press(ben, 'Speak')
   await sees(ada, 'You speak, 1 waiting')
   await press(ada, 'Done')

@@ -4,7 +4,13 @@ import worker, { Comity as Bundled } from './worker.js'
 
 const counts = { requests: 0, messages: 0, rowsWritten: 0, rowsRead: 0 }
 const timers = new Set()
-const types = { html: 'text/html', js: 'text/javascript', css: 'text/css' }
+const types = {
+  html: 'text/html',
+  js: 'text/javascript',
+  css: 'text/css',
+  png: 'image/png',
+  webmanifest: 'application/json',
+}
 const refusals = { nothing: /^$/, lastWrite: /^REPLACE INTO boxes/, writes: /^(?!SELECT)/, all: /^/ }
 let refused = 'nothing'
 

@@ -9,6 +9,7 @@ import { httpStorage } from '../../src/mailbox/http.js'
 import { box, copyOf, put } from '../../src/signaling/mailbox/test-mailbox.js'
 import { createToken } from '../../src/signaling/server/token.js'
 import { Bench, enterMessage } from '../../src/signaling/test-kit.js'
+import { enterAs } from '../package/bar.js'
 import { expectRoutes } from '../routes.js'
 import { isThorough } from '../thorough.js'
 import { samplesOf } from '../tools/desk.js'
@@ -70,13 +71,23 @@ async function serve(args: readonly string[]): Promise<string> {
   return url
 }
 
-it("wrangler opens the app's routes, and lets browsers keep only the hashed files", async () => {
+it("wrangler opens the app's routes, also offline, and lets browsers keep only the hashed files", async () => {
   const { origin } = new URL(await serve(['exec', '--no', '--', 'wrangler', 'dev', '--ip', '127.0.0.1']))
   const script = await expectRoutes(origin)
   expect(script.headers.get('cache-control')).toBe('public, max-age=31536000, immutable')
   for (const path of ['/', '/view'])
     expect(String((await fetch(origin + path)).headers.get('cache-control'))).not.toContain('immutable')
   await bench.entered(`${origin.replace('http', 'ws')}/signal`, 'trip', 'ada')
+
+  const ada = await people.open(`${origin}/game/7`)
+  await enterAs(ada, 'Ada')
+  await ada.getByLabel('Note').fill('Ship it')
+  await ada.waitForFunction(() => navigator.serviceWorker.controller && room.unsaved.current === 0)
+  await ada.context().setOffline(true)
+  await ada.goto(`${origin}/game/8`)
+  await sees(ada, 'Ship it')
+  await sees(ada, 'You are offline')
+  await expect(ada.goto(`${origin}/signal`)).rejects.toThrow('ERR_INTERNET_DISCONNECTED')
 })
 
 it("create writes the manual's settings with the folder's name, and keeps local secrets out of git", () => {
@@ -132,6 +143,8 @@ describe.runIf(isThorough)('at length', () => {
     const invitation = ada.url()
     await work(ada, ben)
     for (const page of [ben, ada]) await leave(page)
-    await sees(await people.open(invitation), 'Ship it')
+    const cy = await people.open(invitation)
+    await enterAs(cy, 'Cy')
+    await sees(cy, 'Ship it')
   })
 })

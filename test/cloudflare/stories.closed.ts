@@ -1,6 +1,7 @@
 /** People use the starter in Chromium, with its Worker on workerd. */
 import { afterEach, describe, expect, it } from 'vitest'
 import type { Room } from '../../src/index.js'
+import { enterAs } from '../package/bar.js'
 import { isThorough } from '../thorough.js'
 import { expect as expectPage } from '../tools/desk.js'
 import { expectNoTimer, startWorkerd } from './kit.js'
@@ -28,6 +29,7 @@ it('an invitation has everything after all have left and the runtime was killed'
   await workerd.start()
 
   const cy = await people.open(invitation)
+  await enterAs(cy, 'Cy')
   await sees(cy, 'Ship it')
   await press(cy, 'Speak')
   await sees(cy, 'You speak')
@@ -44,8 +46,9 @@ describe.runIf(isThorough)('at length', () => {
       const cy = await people.open('about:blank', link)
       await workerd.reset()
       await cy.goto(ada.url())
+      await enterAs(cy, 'Cy')
       await press(cy, 'Speak')
-      await sees(cy, 'Another page speaks, 1 waiting')
+      await sees(cy, 'Ben speaks, 1 waiting')
       await sees(cy, 'Ship it')
       await sees(ben, 'You speak, 1 waiting')
     },
@@ -61,13 +64,15 @@ describe.runIf(isThorough)('at length', () => {
       await work(ada, ben)
       // A follower tries the mailbox only for work of its own.
       await ben.getByLabel('Note').fill('Ship it today')
-      const warning = 'Saved on this device'
+      const warning = 'Only on this device'
       for (const page of [ada, ben]) await sees(page, warning)
 
       await workerd.refuse('nothing')
       for (const page of [ada, ben]) await expectPage(page.getByText(warning)).toBeHidden()
       for (const page of [ben, ada]) await leave(page)
-      await sees(await people.open(invitation), 'Ship it today')
+      const cy = await people.open(invitation)
+      await enterAs(cy, 'Cy')
+      await sees(cy, 'Ship it today')
     },
   )
 

@@ -6,12 +6,15 @@ import type { Project } from '../tools/project.js'
 
 /** Takes the place of `src/main.tsx`. */
 export const boardSource = `
+import { createSecret } from 'comity'
 import { RoomProvider, useLock, useObservable, useReplicated, useRoom, useVariable } from 'comity/react'
 import { StrictMode, useEffect, useLayoutEffect, useRef, useState } from 'react'
 import { createRoot } from 'react-dom/client'
-import { meeting, name, roomOptions } from './room.ts'
+import { meeting, name } from './room.ts'
 
-const { secret, create } = await roomOptions()
+const create = !location.hash
+if (create) history.replaceState(null, '', '#' + (await createSecret(name)))
+const secret = location.hash.slice(1)
 const options = { secret, create, signaling: meeting.servers, warnOfUnsaved: true }
 const me = new URLSearchParams(location.search).get('me')
 const until = 'synced'

@@ -3,6 +3,7 @@ import process from 'node:process'
 import type { Room } from '../../src/index.js'
 import { isThorough } from '../thorough.js'
 import { expect } from '../tools/desk.js'
+import { enterAs, statusOf } from './bar.js'
 import { Phone, serveAtHub } from './dropped-phone.js'
 
 /** The page's own, which the test's copy of the app makes global. */
@@ -11,6 +12,7 @@ declare const room: Room
 const [folder = '', comity = ''] = process.argv.slice(2)
 const url = await serveAtHub(folder, comity)
 
+const isSaved = ({ page }: Phone) => expect(statusOf(page)).toHaveText('Saved')
 const storeOf = ({ page }: Phone) =>
   page.evaluate(async () => Object.fromEntries((await room.store.entries('')).map(({ key, value }) => [key, value])))
 const takeSeat = ({ page }: Phone, name: string) =>
@@ -19,9 +21,10 @@ const takeSeat = ({ page }: Phone, name: string) =>
 /** Resolves once all are linked by WebRTC, and all vote. The leader is the first. */
 async function meet(count: number): Promise<Phone[]> {
   const phones = Array.from({ length: count }, () => new Phone(folder))
-  for (const phone of phones) {
+  for (const [at, phone] of phones.entries()) {
     await phone.open(phones[0]?.page?.url() ?? url)
-    await phone.sees('Saved · ')
+    await enterAs(phone.page, `Person ${at + 1}`)
+    await isSaved(phone)
   }
   for (const { page } of phones) {
     await page.waitForFunction((count) => {
@@ -39,7 +42,7 @@ async function meet(count: number): Promise<Phone[]> {
 async function vanish(gone: readonly Phone[], left: readonly Phone[], story: string): Promise<void> {
   const [[holder], [next]] = [gone as [Phone], left as [Phone]]
   await holder.press('Speak')
-  await next.sees('Another page speaks')
+  await expect(next.page.locator('#microphone')).toHaveText(/^Person \d speaks$/)
   const start = performance.now()
   const report = (what: string) => console.log(`${story}: ${what} after ${Math.round(performance.now() - start)} ms`)
   for (const phone of gone) phone.cut()
@@ -63,36 +66,40 @@ async function askForSeat(ann: Phone, ben: Phone): Promise<void> {
   // The waiting call is only in her page's memory.
   await ann.sees('Saving… · An action waits for a connection')
   expect(await takeSeat(ben, 'Ben')).toBe(true)
-  await ben.sees('Saved · ')
+  await isSaved(ben)
   expect(isAnswered).toBe(false)
   ann.mend()
   expect(await seat).toBe(false)
-  for (const phone of [ann, ben]) await phone.sees('Saved · 2 pages are here')
+  for (const phone of [ann, ben]) await phone.sees('2 here')
+  for (const phone of [ann, ben]) await isSaved(phone)
 }
 
 async function workOffline(ann: Phone, ben: Phone): Promise<void> {
   await ann.page.evaluate(() => Promise.all(['list', 'old'].map((key) => room.store.set(key, 'a'))))
-  await ann.sees('Saved · ')
+  await isSaved(ann)
   ann.cut()
   await ann.page.getByLabel('Note').fill('Milk')
   await ann.page.evaluate(async () => {
     const { store } = room
     await Promise.all([store.set('new', 1), store.update('list', (list) => `${list}b`), store.delete('old')])
   })
-  await ann.sees('Saved on this device')
+  await ann.sees('Only on this device')
   await ann.kill()
   await ben.page.evaluate(() => room.store.set('ben', 1))
   ann.mend()
 
-  // Her next visit is to the list, which sends the work.
-  await ann.open(url)
+  // Her next visit is to another room, whose bar sends the work.
+  const link = ben.page.url()
+  await ann.open(`${url}#new`)
+  await enterAs(ann.page, 'Ann')
   await ben.sees('Milk')
   const all = { seat: 'Ben', draft: 1, new: 1, list: 'ab', ben: 1 }
   await expect.poll(() => storeOf(ben)).toEqual(all)
+  await ann.press('Menu')
   await expect(ann.page.getByText('Not sent yet')).toBeHidden()
-  // A killed browser may have lost the room's latest title, which only its list shows.
-  await ann.page.locator('h2 a').click()
-  await ann.sees('Saved · 2 pages are here')
+  await ann.page.goto(link)
+  await ann.sees('2 here')
+  await isSaved(ann)
   await expect(ann.page.getByLabel('Note')).toHaveText('Milk')
   expect(await storeOf(ann)).toEqual(all)
   await expect(ann.page.getByRole('alert')).toHaveCount(0)

@@ -12,6 +12,7 @@ import { blockOf } from '../recipes/blocks.js'
 import { everyNth, isThorough } from '../thorough.js'
 import { expect, samplesOf } from '../tools/desk.js'
 import { Project } from '../tools/project.js'
+import { enterAs } from './bar.js'
 import { exposeRoom } from './exposed-room.js'
 import { copyReactStarter } from './offline-starter.js'
 import { Visitor } from './visitors.js'
@@ -70,10 +71,11 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
   async function meet() {
     const [ann, bob] = [new Visitor(maker.folder), new Visitor(maker.folder)]
     await bob.open(url)
-    await bob.sees('Only this page is here')
+    await enterAs(bob.page, 'Bob')
     const link = bob.page.url()
     await ann.open(link)
-    await ann.sees('2 pages are here')
+    await enterAs(ann.page, 'Ann')
+    await ann.sees('2 here')
     await ann.page.waitForFunction(() => room.members.current.every(({ role }) => role === 'voter'))
     await ann.press('Applause')
     for (const one of [ann, bob]) await one.sees('Applause: 1')
@@ -103,7 +105,7 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     for (let claps = 0; claps < 2; claps++) await ann.press('Applause')
     await ann.page.evaluate(() => Promise.all(['title', 'place'].map((key) => room.store.set(key, 'of Ann'))))
     await ann.sees('Applause: 3')
-    await ann.sees(`Saved on this device · ${hosting === 'npm run dev' ? 'The server does not answer' : 'Only this'}`)
+    await ann.sees(`Only on this device${hosting === 'npm run dev' ? ' · The server does not answer' : ''}`)
     await photograph(ann, 'alone')
 
     await bob.open(link)
@@ -141,7 +143,8 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     await ann.sees('Applause: 1')
     const cy = new Visitor(maker.folder)
     await cy.open(link)
-    await cy.sees('2 pages are here')
+    await enterAs(cy.page, 'Cy')
+    await cy.sees('2 here')
     for (const one of [ann, cy]) await one.close()
     const days = [[bob], [ann], [cy, bob], [ann], [cy]]
     let cards = 0
@@ -157,7 +160,7 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
       for (const one of present) await one.close()
     }
     await Promise.all([ann, bob, cy].map((one) => one.open(link)))
-    for (const one of [ann, bob, cy]) await one.sees('3 pages are here')
+    for (const one of [ann, bob, cy]) await one.sees('3 here')
     const board = await ann.page.evaluate(() => room.store.entries('card/'))
     expect(board.map(({ value }) => value)).toEqual(Array(cards).fill('ticked'))
   })
@@ -173,7 +176,7 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     const speaks = ann.page.getByText('You speak').waitFor({ timeout: Math.max(1_000, end - performance.now()) })
     await expect(speaks).rejects.toThrow('Timeout')
     ann.mend()
-    await ann.sees('Another page speaks')
+    await ann.sees('Bob speaks')
     await bob.sees('You speak')
   })
 
@@ -182,14 +185,13 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     await bob.closeLid()
     for (const button of ['Applause', 'Speak']) await ann.press(button)
     if (hosting !== 'npm run dev') {
-      for (const text of ['Saving… · Waiting for the other members', 'Not available', 'go on alone'])
-        await ann.sees(text)
+      for (const text of ['Saving… · Waiting for the others', 'Not available', 'go on alone']) await ann.sees(text)
       await photograph(ann, 'waiting')
       await ann.press('Go on without them')
     }
     for (const text of ['You speak', 'Applause: 2']) await ann.sees(text)
     bob.mend()
-    for (const text of ['Another page speaks', 'Applause: 2']) await bob.sees(text)
+    for (const text of ['Ann speaks', 'Applause: 2']) await bob.sees(text)
     await ann.sees('You speak')
   })
 
@@ -220,7 +222,7 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
   it("a developer clears the site's data: her room comes from the mailbox, or one click starts it again", async () => {
     const ann = new Visitor(maker.folder)
     await ann.open(url)
-    await ann.sees('Only this page is here')
+    await enterAs(ann.page, 'Ann')
     const hasMailbox = hosting === 'npm run dev'
     await ann.press('Applause')
     await ann.sees('Applause: 1')
@@ -230,9 +232,11 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     const session = await ann.page.context().newCDPSession(ann.page)
     await session.send('Storage.clearDataForOrigin', { origin: new URL(url).origin, storageTypes: 'all' })
     await ann.open(link)
-    await ann.sees(hasMailbox ? 'Applause: 1' : 'You can begin with an empty room')
+    await ann.sees(hasMailbox ? 'I am Ann' : 'You can begin with an empty room')
     await photograph(ann, hasMailbox ? 'restored' : 'no-member')
-    if (!hasMailbox) await ann.press('Start this room again')
+    await ann.press(hasMailbox ? 'I am Ann' : 'Start this room again')
+    if (hasMailbox) await ann.sees('Applause: 1')
+    else await enterAs(ann.page, 'Ann')
     await ann.press('Speak')
     await ann.sees('You speak')
     await ann.close()

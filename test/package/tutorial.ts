@@ -7,6 +7,7 @@ import { startRelay } from '../../src/nostr/test-relay.js'
 import { blockOf } from '../recipes/blocks.js'
 import { atDesk, type Desk, expect, samplesOf } from '../tools/desk.js'
 import type { Project } from '../tools/project.js'
+import { enterAs, statusOf } from './bar.js'
 
 /** Works for both templates. */
 export async function followTutorial(app: Project): Promise<void> {
@@ -31,9 +32,9 @@ export async function followTutorial(app: Project): Promise<void> {
     await b.reload()
     await expect(b.getByLabel('Note')).toHaveText('Ship it')
     await typeTogether(desk)
-    await b.goto(a.url().slice(0, -5))
-    await expect(b.locator('#status')).toContainText('This invite link is incomplete')
-    await keepRooms(desk, local)
+    await press(b, 'Menu')
+    await b.getByRole('link', { name: 'For later' }).click()
+    await expect(b.getByLabel('Note')).toHaveText('For later')
 
     const { url, output } = await desk.start('run', 'lan', '--', '--host', '127.0.0.1', '--port', '0')
     expect(url).toMatch(/^https:/)
@@ -50,11 +51,7 @@ export async function followTutorial(app: Project): Promise<void> {
       const page = app.read('src/app.tsx').replace('<Microphone />', '<Microphone /><Applause />')
       app.write('src/app.tsx', `import { Applause } from './applause.tsx'\n${page}`)
     } else {
-      const feature = sampleWith('clap.onclick')
-      app.write(
-        'src/main.ts',
-        app.read('src/main.ts').replace(/.*await join\(.*\n/, (line) => `${line}${feature}\n`),
-      )
+      app.write('src/main.ts', `${app.read('src/main.ts')}${sampleWith('clap.onclick')}\n`)
     }
     await expect.poll(output).toContain('Built again')
     expect(app.read(`dist-lan/${oldScript}`)).toContain('microphone')
@@ -65,22 +62,25 @@ export async function followTutorial(app: Project): Promise<void> {
     }).toPass({ timeout: 120_000 })
     for (const page of [a, b]) await press(page, 'Applause')
     for (const page of [a, b]) await expect(page.getByText('Applause: 2')).toBeVisible()
+    expect(await a.evaluate(() => navigator.serviceWorker.getRegistrations())).toEqual([])
   })
   await app.run('npm', 'test')
   await atDesk(app.folder, (desk) => publish(desk, app, sampleWith('VITE_RELAYS')))
 }
 
-/** The README's sample, pasted over the app, works on a static host that has no `/signal`. */
-async function pasteReadme({ a }: Desk, app: Project, url: string): Promise<void> {
+/** The README's sample, pasted over the app, works in `vite preview`. */
+async function pasteReadme({ a, b, start }: Desk, app: Project): Promise<void> {
   app.write(
     app.read('index.html').includes('main.tsx') ? 'src/main.tsx' : 'src/main.ts',
     blockOf('README.md', 'buzzer').text,
   )
-  // The sample takes the app's options, whose relays are dead by now.
-  app.write('.env.production', '')
   await app.run('npm', 'run', 'build')
+  const { url } = await start('run', 'preview', '--', '--host', '127.0.0.1', '--port', String(await freePort()))
   await a.goto(url)
-  await expect(a.getByRole('button')).toHaveText('Buzz')
+  await expect(a.getByRole('button', { name: 'Buzz' })).toBeEnabled()
+  await b.goto(a.url())
+  await expect(b.getByRole('button', { name: 'Buzz' })).toBeEnabled()
+  await expect(b.locator('body')).toContainText('2 people are here')
 }
 
 async function publish(desk: Desk, app: Project, settings: string): Promise<void> {
@@ -99,7 +99,7 @@ async function publish(desk: Desk, app: Project, settings: string): Promise<void
 
   await build('Only tabs of one browser meet')
   const tab = await a.context().newPage()
-  await share({ a, b: tab }, url)
+  await share({ a, b: tab }, url, 'in one browser')
   await expect(a.locator('footer')).toContainText('Only tabs of one browser meet')
   await tab.close()
 
@@ -114,42 +114,48 @@ async function publish(desk: Desk, app: Project, settings: string): Promise<void
   for (const relay of relays) expect(relay.counts).toMatchObject({ refusals: 0, bans: 0, sockets: 2 })
 
   // An invitation waits while its room's only member is away.
-  for (const name of ['Your rooms', 'New']) await follow(a, name)
-  await expect(a.locator('#status')).toContainText('Only this page is here')
+  await makeRoom(a, url)
   const invitation = a.url()
   await a.goto('about:blank')
   await b.goto(invitation)
-  await expect(b.locator('#status')).toHaveText('Waiting for a member to open this room')
+  await expect(statusOf(b)).toHaveText('Waiting for a person who has this room')
   await a.goto(invitation)
-  await expect(b.locator('#status')).toContainText('2 pages are here')
+  await enterAs(b, 'Ben')
+  await expect(b.locator('body')).toContainText('2 here')
 
   const [useless, dead] = [await startRelay(proofOfWork), await startRelay(strfry())]
   desk.defer(useless.close)
   await dead.close()
   nameRelays(useless.url, dead.url)
   await build(dead.url)
-  await a.goto(`${url}#new`)
-  for (const words of ['Still looking for other pages', 'pow: 28', useless.url, dead.url])
-    await expect(a.locator('#status')).toContainText(words)
+  await makeRoom(a, url)
+  for (const words of ['Still looking for the others', 'pow: 28', useless.url, dead.url])
+    await expect(statusOf(a)).toContainText(words)
   await expect(a.getByLabel('Note')).toBeEditable()
   expect(useless.counts).toMatchObject({ events: 1, sockets: 1 })
 
-  await pasteReadme(desk, app, url)
+  await pasteReadme(desk, app)
+}
+
+async function makeRoom(page: Page, url: string): Promise<void> {
+  await page.goto('about:blank')
+  await page.goto(`${url}#new`)
+  await enterAs(page, 'Ada')
 }
 
 /** The first page makes a room and invites the second. They share the note, and take turns at the microphone. */
-async function share({ a, b }: Pick<Desk, 'a' | 'b'>, url: string): Promise<void> {
-  await a.goto(`${url}#new`)
-  await expect(a.locator('#status')).toContainText('Only this page is here')
+async function share({ a, b }: Pick<Desk, 'a' | 'b'>, url: string, where?: 'in one browser'): Promise<void> {
+  await makeRoom(a, url)
   await a.getByLabel('Note').fill('Ship it')
-  await b.goto(await a.getByLabel('Invite link').inputValue())
+  await press(a, 'Invite')
+  await b.goto(await a.getByLabel('Invite link', { exact: true }).inputValue())
+  if (!where) await enterAs(b, 'Ben')
   await expect(b.getByLabel('Note')).toHaveText('Ship it')
-  await expect(b.locator('#status')).toContainText('2 pages are here')
   for (const [page, button, words] of [
-    [a, 'Speak', 'Another page speaks'],
-    [b, 'Speak', 'Another page speaks, 1 waiting'],
-    [b, 'Cancel', 'Another page speaks'],
-    [b, 'Speak', 'Another page speaks, 1 waiting'],
+    [a, 'Speak', 'Ada speaks'],
+    [b, 'Speak', 'Ada speaks, 1 waiting'],
+    [b, 'Cancel', 'Ada speaks'],
+    [b, 'Speak', 'Ada speaks, 1 waiting'],
     [a, 'Done', 'You speak'],
   ] as const) {
     await press(page, button)
@@ -160,55 +166,21 @@ async function share({ a, b }: Pick<Desk, 'a' | 'b'>, url: string): Promise<void
 /** The second page opens an invitation after the first has left. */
 async function inviteLater({ a, b }: Desk, url: string): Promise<void> {
   await a.goto(url)
-  await expect(a.locator('#status')).toHaveText('Saved · Only this page is here')
+  await enterAs(a, 'Ada')
+  await expect(statusOf(a)).toHaveText('Saved')
   // Polling from outside could miss so short a notice.
-  const saving = a.waitForFunction(() => /Saving….*For later/s.test(document.body.innerText))
+  const saving = a.waitForFunction(
+    (status) => status?.textContent?.includes('Saving…') && document.body.innerText.includes('For later'),
+    await statusOf(a).elementHandle(),
+  )
   await Promise.all([saving, a.getByLabel('Note').fill('For later')])
-  await expect(a.locator('#status')).toContainText('Saved · ')
+  await expect(statusOf(a)).toHaveText('Saved')
   const invitation = a.url()
   await a.goto('about:blank')
   await b.goto(invitation)
+  await enterAs(b, 'Ben')
   await expect(b.getByLabel('Note')).toHaveText('For later')
-  await expect(b.locator('#status')).toContainText('Saved · ')
-}
-
-/** The second page has opened two invitations and a broken link. It makes rooms offline, and removes some. */
-async function keepRooms({ a, b }: Desk, url: string): Promise<void> {
-  const row = (title: string) => b.locator('section', { hasText: title })
-  const remove = (title: string) => row(title).getByRole('button', { name: 'Remove from this device' }).click()
-  const shared = a.url()
-  await b.goto(url)
-  await expect(b.locator('h2')).toHaveText(['Ada says: Ship it on Friday', 'For later'])
-  await follow(b, 'For later')
-  await expect(b.locator('#status')).toContainText('Saved · ')
-
-  await b.context().setOffline(true)
-  const links: string[] = []
-  for (const title of ['Milk', 'A mistake']) {
-    for (const name of ['Your rooms', 'New']) await follow(b, name)
-    await b.getByLabel('Note').fill(title)
-    await expect(b.locator('#status')).toHaveText('Saved on this device · You are offline')
-    links.push(b.url())
-  }
-  await follow(b, 'Your rooms')
-  for (const title of ['Milk', 'A mistake']) {
-    await expect(row(title)).toContainText('Not sent yet')
-    await remove(title)
-    await press(b, title === 'Milk' ? 'Keep' : 'Remove anyway')
-  }
-  await expect(row('A mistake')).toBeHidden()
-
-  await b.context().setOffline(false)
-  await expect(row('Milk').getByText('Not sent yet')).toBeHidden()
-  await remove('Milk')
-  await expect(row('Milk')).toBeHidden()
-  await a.goto(links[0] ?? '')
-  await expect(a.getByLabel('Note')).toHaveText('Milk')
-  // The link of a removed room is an invitation, also for the browser that has made it.
-  await b.goto(links[1] ?? '')
-  await expect(b.locator('#status')).toHaveText('Waiting for a member to open this room')
-  await b.goto(shared)
-  await expect(b.getByLabel('Note')).toContainText('Ship it')
+  await expect(statusOf(b)).toHaveText('Saved')
 }
 
 /** Both pages type at once, one at each end of the note. Each keeps its letters and its caret. */
@@ -217,10 +189,6 @@ async function typeTogether({ a, b }: Desk): Promise<void> {
   await b.getByLabel('Note').press('End')
   await Promise.all([a.keyboard.type('Ada says: '), b.keyboard.type(' on Friday')])
   for (const page of [a, b]) await expect(page.getByLabel('Note')).toHaveText('Ada says: Ship it on Friday')
-}
-
-function follow(page: Page, name: string): Promise<void> {
-  return page.getByRole('link', { name, exact: true }).click()
 }
 
 function press(page: Page, name: string): Promise<void> {

@@ -13,12 +13,14 @@ export class Visitor {
   /** The page of the present visit. */
   page!: Page
   readonly #profile: string
+  readonly #program: string
   #browser: BrowserContext | null = null
   readonly #errors: Error[] = []
   #mend = (): void => {}
 
   /** The profile is a new folder in `parent`. The test fails at its end if a page had an uncaught error. */
-  constructor(parent: string) {
+  constructor(parent: string, program: string = testChromium()) {
+    this.#program = program
     this.#profile = mkdtempSync(join(parent, 'profile-'))
     onTestFinished(async () => {
       await this.quit()
@@ -27,7 +29,7 @@ export class Visitor {
   }
 
   async open(url: string): Promise<void> {
-    const options = { executablePath: testChromium(), args: [...chromiumArgs] }
+    const options = { executablePath: this.#program, args: [...chromiumArgs] }
     this.#browser ??= await chromium.launchPersistentContext(this.#profile, options)
     this.page = (await this.#browser.newPage()).on('pageerror', (error) => this.#errors.push(error))
     this.page.setDefaultTimeout(120_000)

@@ -7,11 +7,14 @@ import { root } from '../../scripts/tree.js'
 
 const [, options] =
   /generateSW(\(.*?^\}\))/ms.exec(readFileSync(join(root, 'docs/reference/service-worker.md'), 'utf8')) ?? []
-const [, teamBody] =
-  /function openPage.*?\n(.*?)^\}/ms.exec(readFileSync(join(root, 'starter/team/vite.config.ts'), 'utf8')) ?? []
+function openPageOf(file: string): string {
+  const [, body] = /function openPage.*?\n(.*?)^\}/ms.exec(readFileSync(join(root, 'starter', file), 'utf8')) ?? []
+  return `async ({ request }) => {${body?.replaceAll('<Response>', '')}}`
+}
 const handlers = {
   guide: `${options}.runtimeCaching[0].handler`,
-  'team app': `async ({ request }) => {${teamBody?.replaceAll('<Response>', '')}}`,
+  'team app': openPageOf('team/vite.config.ts'),
+  starter: openPageOf('common/pwa.ts'),
 }
 
 function answer(page: string, body: BodyInit, status = 200, type = 'text/html; charset=utf-8') {

@@ -2,20 +2,17 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build, createLogger, type Plugin, type Rolldown } from 'vite'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { root } from '../../scripts/tree.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
 
-vi.mock('comity/signaling', () => import('../../src/signaling/index.js'))
-
 // The starter has compiler options of its own, so `tsc` must not follow this import.
-const { signaling }: { signaling(): Plugin } = await import(join(root, 'starter/common/signaling.ts'))
+const { meeting }: { meeting(): Plugin } = await import(join(root, 'starter/common/meeting.ts'))
 
 /** Builds a script that only reads its settings. Resolves with what it has read, and what the build has said. */
 async function buildWith(production: string | Buffer, others: Record<string, string> = {}) {
   const folder = temporaryPath()
-  const main = `import { readMeeting } from ${JSON.stringify(join(root, 'starter/common/src/meeting.ts'))}
-    report(readMeeting(import.meta.env))`
+  const main = 'report({ ...MEETING, hasRelays: Boolean(import.meta.env.VITE_RELAYS) })'
   for (const [name, text] of Object.entries({ '.env.production': production, 'main.js': main, ...others }))
     writeFileSync(join(folder, name), text)
   const result = { said: '', meeting: {} }
@@ -23,7 +20,7 @@ async function buildWith(production: string | Buffer, others: Record<string, str
     root: folder,
     logLevel: 'silent',
     customLogger: { ...createLogger('silent'), info: (text) => (result.said += text) },
-    plugins: [signaling()],
+    plugins: [meeting()],
     build: { write: false, rolldownOptions: { input: join(folder, 'main.js') } },
   })) as Rolldown.RolldownOutput
   new Function('report', output[0].code)((meeting: object) => (result.meeting = meeting))
@@ -49,6 +46,7 @@ it.each([
 ])('the page gets all values of a file with %s', async (_what, file) => {
   const { meeting, said } = await buildWith(file)
   expect(meeting).toMatchObject({ servers: [], relays: ['wss://a.test', 'wss://b.test'], stun: ['stun:c.test:3478'] })
+  expect(meeting).toMatchObject({ hasRelays: true })
   expect(said).toContain('Pages meet through the relay wss://a.test and the relay wss://b.test.')
 })
 

@@ -27,7 +27,6 @@ const teamVersions: Readonly<Record<string, string>> = {
   sharp: '0.35.6',
   tsx: '4.23.16',
   'vite-plugin-compression2': '2.5.4',
-  'vite-plugin-pwa': '2.0.0',
 }
 
 /** The packages of a text that several people edit. */
@@ -50,7 +49,7 @@ const plain = {
     preview: 'vite preview',
   },
   packages: [...editor, 'qr'],
-  tools: ['@types/node', 'selfsigned', 'send', 'typescript', 'vite', 'vitest'],
+  tools: ['@types/node', 'selfsigned', 'send', 'typescript', 'vite', 'vite-plugin-pwa', 'vitest'],
 }
 
 const react = {

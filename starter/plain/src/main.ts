@@ -1,22 +1,25 @@
-import { join, type Room, type Waiting } from 'comity'
-import { element, fromTemplate } from './dom.ts'
-import { showConflicts, showStatus, showWayOut } from './header.ts'
-import { copyInvite, inviteCode, inviteHint, isLocal } from './invite.ts'
-import { showList } from './list.ts'
+import type { Room } from 'comity'
+import { observePeople, openRoom } from 'comity/app'
+import { invitePhone } from './invite.ts'
+import { describeMicrophone } from './microphone.ts'
 import { showNote } from './note.ts'
-import { hasServer, meeting, name, roomOptions } from './room.ts'
-import { listRooms } from './rooms.ts'
-import { describeError, describeMicrophone } from './status.ts'
+import { keepForOffline } from './offline.ts'
+import { meeting, name, options } from './room.ts'
 
-const main = document.querySelector('main') as HTMLElement
+const element = (id: string) => document.getElementById(id) as HTMLElement
 
 /** A lock: one page holds it, and the others wait in line. */
 function showMicrophone(room: Room): void {
   const line = element('microphone')
-  room.locks.observe('microphone').subscribe((view) => {
-    line.textContent = describeMicrophone(room, view)
-    line.parentElement?.classList.toggle('stale', !view.isLive)
-  })
+  const [lock, people] = [room.locks.observe('microphone'), observePeople(room)]
+  function update(): void {
+    const text = describeMicrophone(room, people.current, lock.current)
+    // A screen reader repeats a status whenever it is set.
+    if (line.textContent !== text) line.textContent = text
+    line.parentElement?.classList.toggle('stale', !lock.current.isLive)
+  }
+  lock.subscribe(update)
+  people.subscribe(update)
   const button = element('speak')
   button.onclick = async function speak() {
     const cancel = new AbortController()
@@ -37,46 +40,20 @@ function showMicrophone(room: Room): void {
   }
 }
 
-function showInvite(): void {
-  element('hint').textContent = inviteHint()
+function showInvite(room: Room): void {
+  const { hint, code } = invitePhone(room)
+  element('hint').textContent = hint
+  if (code) Object.assign(element('code'), { src: code, hidden: false })
   element('meeting').textContent = meeting.description
-  element<HTMLInputElement>('link').value = location.href
-  element<HTMLImageElement>('code').src = `data:image/svg+xml,${inviteCode()}`
-  element('code').hidden = isLocal
-  element('copy').onclick = async () => (element('copy').textContent = await copyInvite())
 }
 
-/** Opens the room of the address, until `signal` aborts. */
-async function showRoom(signal: AbortSignal): Promise<void> {
-  main.replaceChildren(fromTemplate('room'))
-  let onWaiting = (_why: Waiting): void => {}
-  const room = await join(name, { ...(await roomOptions()), onWaiting: (why) => onWaiting(why) })
-  main.querySelector('header')?.classList.remove('opening')
-  onWaiting = showStatus(room, signal)
-  if (!hasServer) showWayOut(room, signal)
-  showConflicts(room)
-  signal.addEventListener('abort', showNote(room, element('note')))
-  signal.addEventListener('abort', () => room.leave())
-  showMicrophone(room)
-  showInvite()
-}
+const main = document.querySelector('main') as HTMLElement
+main.appendChild(document.createElement('h1')).textContent = 'Stand-up'
 
-function showFailure(error: unknown): void {
-  console.error(error)
-  main.replaceChildren(fromTemplate('room'))
-  element('status').textContent = describeError(error)
-}
-
-let view = new AbortController()
-
-/** The bare address lists this browser's rooms. A first visit has none, and gets a new one. */
-async function show(): Promise<void> {
-  view.abort()
-  view = new AbortController()
-  if (!location.hash && listRooms().length > 0) showList(main)
-  else await showRoom(view.signal)
-}
-
-// A link changes only the part after the #, which loads nothing, so it also works offline.
-let shown = show().catch(showFailure)
-addEventListener('hashchange', () => (shown = shown.then(show).catch(showFailure)))
+// Comity's bar asks for a name, and has the status line, the invite link and this browser's rooms.
+const room = await openRoom(name, options)
+main.append((document.querySelector('template') as HTMLTemplateElement).content)
+showNote(room, element('note'))
+showMicrophone(room)
+showInvite(room)
+keepForOffline(room)

@@ -1,21 +1,20 @@
-import { RoomProvider, useLock, useRoom } from 'comity/react'
+import { observePeople } from 'comity/app'
+import { useLock, useObservable, useRoom } from 'comity/react'
 import { type ReactNode, useEffect, useRef, useState } from 'react'
-import { Header, Status } from './header.tsx'
-import { copyInvite, inviteCode, inviteHint, isLocal } from './invite.ts'
+import { invitePhone } from './invite.ts'
+import { describeMicrophone } from './microphone.ts'
 import { showNote } from './note.ts'
-import { meeting, name, type optionsOf } from './room.ts'
-import { describeMicrophone } from './status.ts'
+import { meeting } from './room.ts'
 
-/** A room's page. Components below the provider use the hooks of Comity, and appear once there is a room. */
-export function App({ options }: { options: ReturnType<typeof optionsOf> }): ReactNode {
+export function App(): ReactNode {
   return (
-    <RoomProvider name={name} options={options} fallback={<Header status="Opening…" />}>
-      <Status />
+    <>
+      <h1>Stand-up</h1>
       <Note />
       <Microphone />
       <Invite />
       <footer>{meeting.description}</footer>
-    </RoomProvider>
+    </>
   )
 }
 
@@ -35,6 +34,7 @@ function Note(): ReactNode {
 /** A lock: one page holds it, and the others wait in line. */
 function Microphone(): ReactNode {
   const room = useRoom()
+  const people = useObservable(observePeople(room))
   const [want, setWant] = useState(false)
   const { hold, view, error } = useLock('microphone', { want })
   // A lock can be lost, as when a laptop sleeps.
@@ -44,7 +44,7 @@ function Microphone(): ReactNode {
       <h2>Microphone</h2>
       <div className={view?.isLive ? 'row' : 'row stale'}>
         <p id="microphone" role="status">
-          {view ? describeMicrophone(room, view) : 'Not available yet'}
+          {view ? describeMicrophone(room, people, view) : 'Not available yet'}
         </p>
         <button type="button" onClick={() => setWant(!want)}>
           {hold ? 'Done' : want ? 'Cancel' : 'Speak'}
@@ -55,20 +55,12 @@ function Microphone(): ReactNode {
 }
 
 function Invite(): ReactNode {
-  const [label, setLabel] = useState('Copy')
+  const { hint, code } = invitePhone(useRoom())
   return (
     <section>
-      <h2>
-        <label htmlFor="link">Invite link</label>
-      </h2>
-      <p>{inviteHint()}</p>
-      <img src={`data:image/svg+xml,${inviteCode()}`} alt="QR code of this room" hidden={isLocal} />
-      <div className="row">
-        <input id="link" value={location.href} readOnly />
-        <button type="button" onClick={() => copyInvite().then(setLabel)}>
-          {label}
-        </button>
-      </div>
+      <h2>Join by phone</h2>
+      <p>{hint}</p>
+      {code && <img src={code} alt="QR code of the invite link" />}
     </section>
   )
 }

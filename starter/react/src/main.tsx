@@ -1,24 +1,21 @@
+import { openRoom } from 'comity/app'
+import { RoomProvider } from 'comity/react'
 import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
 import { App } from './app.tsx'
-import { Header } from './header.tsx'
-import { List } from './list.tsx'
-import { roomOptions } from './room.ts'
-import { listRooms } from './rooms.ts'
-import { describeError } from './status.ts'
+import { keepForOffline } from './offline.ts'
+import { name, options } from './room.ts'
 
-const fail = (error: unknown): void => {
-  console.error(error)
-  root.render(<Header status={describeError(error)} />)
-}
-const root = createRoot(document.querySelector('main') as HTMLElement, { onUncaughtError: fail })
+const root = createRoot(document.querySelector('main') as HTMLElement)
+root.render(<h1>Stand-up</h1>)
 
-/** The bare address lists this browser's rooms. A first visit has none, and gets a new one. */
-async function show(): Promise<void> {
-  const page = !location.hash && listRooms().length > 0 ? <List /> : <App options={await roomOptions()} />
-  root.render(<StrictMode>{page}</StrictMode>)
-}
-
-// A link changes only the part after the #, which loads nothing, so it also works offline.
-addEventListener('hashchange', () => show().catch(fail))
-show().catch(fail)
+// Comity's bar asks for a name, and has the status line, the invite link and this browser's rooms.
+const room = await openRoom(name, options)
+root.render(
+  <StrictMode>
+    <RoomProvider room={room}>
+      <App />
+    </RoomProvider>
+  </StrictMode>,
+)
+keepForOffline(room)

@@ -5,6 +5,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
+import { enterAs } from '../../package/bar.js'
 import { boardSource, playBoard, press } from '../../package/board.js'
 import { exposeRoom } from '../../package/exposed-room.js'
 import { samplesOf } from '../../tools/desk.js'
@@ -71,9 +72,13 @@ await situation(
 
     const pages = [ann, ben, cy, await homes[3].page(), await homes[4].page()]
     await ann.goto(`${origin}/applause/`)
-    await allShow([ann], '#status', /Only this page/)
-    for (const page of pages.slice(1)) await page.goto(ann.url())
-    expect(await allShow(pages, '#status', /5 pages/), 'five pages meet')
+    for (const [at, page] of pages.entries()) {
+      if (page !== ann) await page.goto(ann.url())
+      await enterAs(page, `Person ${at + 1}`)
+    }
+    const isMet = async () =>
+      (await Promise.all(pages.map((page) => page.getByText('5 here').isVisible()))).every(Boolean)
+    expect(await until(isMet, 60_000), 'five people meet')
     const clickedAt = Math.max(...(await Promise.all(pages.map((page) => page.evaluate<number>(applaud)))))
     const isFull = await allShow(pages, 'main > button', /^Applause: 200/)
     const ms = Math.max(...(await Promise.all(pages.map((page) => page.evaluate<number>('changedAt'))))) - clickedAt

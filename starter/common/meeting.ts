@@ -1,3 +1,7 @@
+import { resolve } from 'node:path'
+import { loadEnv, type Plugin } from 'vite'
+import { readLostValues } from './env.ts'
+
 /** The URLs by which pages find each other, and the same in words. */
 export interface Meeting {
   servers: string[]
@@ -6,8 +10,31 @@ export interface Meeting {
   description: string
 }
 
-/** Reads the values of `.env.development` or `.env.production`. Throws a `TypeError` for a URL of the wrong kind. */
-export function readMeeting(env: Record<string, string | undefined>): Meeting {
+/**
+ * Checks `.env.development` or `.env.production`, gives the result to the pages as the constant `MEETING`, and ends a
+ * build by saying how its pages meet.
+ */
+export function meeting(): Plugin {
+  let description = ''
+  return {
+    name: 'meeting',
+    config({ root = '.', envDir = '.' }, { mode }) {
+      const folder = envDir !== false && resolve(root, envDir)
+      const lost = folder ? readLostValues(folder, mode) : {}
+      const found = readMeeting({ ...loadEnv(mode, folder), ...lost })
+      description = found.description
+      const mended = Object.entries(lost).map(([name, value]) => [`import.meta.env.${name}`, JSON.stringify(value)])
+      return { define: { ...Object.fromEntries(mended), MEETING: JSON.stringify(found) } }
+    },
+    closeBundle() {
+      const { command, logger } = this.environment.config
+      if (command === 'build') logger.info(`\n${description}\n`)
+    },
+  }
+}
+
+/** Throws a `TypeError` for a URL of the wrong kind. */
+function readMeeting(env: Record<string, string | undefined>): Meeting {
   const list = (name: string, ...starts: string[]): string[] => {
     const urls = env[name]?.match(/[^\s,;]+/g) ?? []
     const wrong = urls.find((url) => !starts.some((start) => url.startsWith(start)))
