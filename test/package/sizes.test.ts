@@ -29,7 +29,7 @@ const neverLoaded = [
   'mailbox/fflate.js',
 ]
 
-it('a store app with a secret, signaling and a mailbox is within its budget', async () => {
+async function storeAppBytes(): Promise<number> {
   const app = `
 import { join } from ${builtModule('index.js')}
 import { mailbox } from ${builtModule('mailbox/index.js')}
@@ -37,7 +37,22 @@ const secret = location.hash.slice(1)
 const room = await join('room', { defaults: '2027-02', secret, signaling: '/signal', mailbox: mailbox('/signal') })
 await room.store.set('key', 'value')
 `
-  const bytes = weigh(loaded(await chunksOf(app), neverLoaded))
+  return weigh(loaded(await chunksOf(app), neverLoaded))
+}
+
+it('a store app with a secret, signaling and a mailbox is within its budget', async () => {
+  const bytes = await storeAppBytes()
   console.log(`a store app with a mailbox: ${bytes} of ${budgets.storeApp} bytes gzipped`)
   expect(bytes).toBeLessThanOrEqual(budgets.storeApp)
+})
+
+it('`comity/app` adds at most 12 KB to that app', async () => {
+  const app = `
+import { openRoom } from ${builtModule('app/index.js')}
+const room = await openRoom('room', { askName: true })
+await room.store.set('key', 'value')
+`
+  const bytes = weigh(loaded(await chunksOf(app), neverLoaded)) - (await storeAppBytes())
+  console.log(`comity/app: ${bytes} of ${budgets.app} bytes gzipped`)
+  expect(bytes).toBeLessThanOrEqual(budgets.app)
 })
