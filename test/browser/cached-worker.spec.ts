@@ -1,7 +1,7 @@
 /** A page and a `worker.js` from different deployments, as a cache leaves them. */
 import { bridgeVersion } from '../../src/contract/protocol.js'
 import { bridgeVersionOf } from '../released/bridge.js'
-import { isDue, isInHistory, releasesFrom } from '../released/builds.js'
+import { isDue, releasesFrom } from '../released/builds.js'
 import { expect, type Tab, test, unless } from './kit.js'
 import { loadBuild } from './released.js'
 
@@ -27,13 +27,12 @@ function visit({ page }: Tab, name: string, script: string): Promise<unknown> {
   )
 }
 
-const releases = releasesFrom('0.5.0')
-/** The previous release may have today's messages, and then only an older one shows the refusal. */
-const lastUnfit = releases.filter((one) => isInHistory(one) && bridgeVersionOf(one) !== bridgeVersion).at(-1)
+/** The previous release may have today's messages. This one shows the refusal, and other specs of CI build it anyway. */
+const unfit = '0.10.0'
 
-for (const release of releases) {
+for (const release of releasesFrom('0.5.0')) {
   const title = `with a page or a worker of ${release}, join works or says what to do, and the room keeps its data`
-  test(title, unless(isDue(release) || release === lastUnfit), async ({ meet }) => {
+  test(title, unless(isDue(release) || release === unfit), async ({ meet }) => {
     const meadow = await meet('one browser')
     const tab = await meadow.open((tab) => loadBuild(tab, release))
     const [old, present] = [`/released/${release}/worker.js`, '/worker.js']

@@ -68,7 +68,7 @@ for (const release of releasesFrom('0.12.0')) {
   ] as const)
     test(
       `[X8] the ${sender} page reads the marks of the ${writer} page, and sends the document that they name`,
-      unless(writer === release),
+      unless(writer === release && isDue(release)),
       async ({ meet }) => {
         const meadow = await meet('three browsers')
         const [ann, ben] = [await meadow.open(), await meadow.open()]
