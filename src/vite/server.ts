@@ -29,7 +29,13 @@ async function attach(http: HttpServer, config: ResolvedConfig, kind: 'dev' | 'p
   const mailbox = { directory: await prepareMailbox(config.root, kind) }
   // With `https` it is a server for HTTP/2, which takes WebSockets over HTTP/1.1.
   const server = await createSignalingServer({ server: http as Server, path, mailbox })
-  http.once('close', () => server.close().catch((error: Error) => config.logger.warn(`comity: ${error.message}`)))
+  afterClose(http as Server, () => server.close().catch(({ message }: Error) => config.logger.warn(`comity: ${message}`)))
+}
+
+/** Lets `close` of the server wait for `end`. Vite awaits no listener, and its process may exit right after that call. */
+function afterClose(http: Server, end: () => Promise<void>): void {
+  const close = http.close.bind(http)
+  http.close = (done) => close((error) => void end().then(() => done?.(error)))
 }
 
 /** Reads a key of `proxy` as Vite does. */

@@ -352,7 +352,16 @@ describe('comity serve', () => {
     expect(own.output.stdout).not.toContain('self-signed')
   })
 
+  it('serves files and signaling without TLS with --http', async () => {
+    const plain = await start(['--http'])
+    expect(plain.url).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/$/)
+    expect(await (await fetch(`${plain.url}main.js`)).text()).toBe('app/main.js')
+    await once(new WebSocket(`${plain.url}signal`), 'open')
+  })
+
   it.each<[string, () => string[]]>([
+    ['--http: expected no --cert', () => [at('app'), '--http', '--cert', at('own.pem'), '--key', at('own.pem')]],
+    ['could download the directory of --mailbox', () => [at('app'), '--http', '--mailbox', at('app/boxes')]],
     ['expected one directory', () => []],
     ['is no directory', () => [at('outside.txt')]],
     ['expected both or neither', () => [at('app'), '--cert', at('own.pem')]],
