@@ -73,7 +73,7 @@ function linksOf(entry: Chunk, bundle: Bundle, root: string): HtmlTagDescriptor[
         rel: 'modulepreload',
         crossorigin: true,
         href: root + encodeURI(chunk.fileName),
-        [mark]: marks.get(chunk),
+        [mark]: marks.get(chunk) ?? false,
       },
       injectTo: 'head',
     }))

@@ -29,7 +29,9 @@ async function attach(http: HttpServer, config: ResolvedConfig, kind: 'dev' | 'p
   const mailbox = { directory: await prepareMailbox(config.root, kind) }
   // With `https` it is a server for HTTP/2, which takes WebSockets over HTTP/1.1.
   const server = await createSignalingServer({ server: http as Server, path, mailbox })
-  afterClose(http as Server, () => server.close().catch(({ message }: Error) => config.logger.warn(`comity: ${message}`)))
+  afterClose(http as Server, () =>
+    server.close().catch(({ message }: Error) => config.logger.warn(`comity: ${message}`)),
+  )
 }
 
 /** Lets `close` of the server wait for `end`. Vite awaits no listener, and its process may exit right after that call. */

@@ -1,5 +1,6 @@
 /** The tools that the package has to work in, each with its version and the few lines of configuration that it needs. */
 
+import { createVite } from './create-vite.js'
 import { nextGuide, svelteKitGuide } from './frameworks.js'
 import { notes } from './notes.js'
 import { firefoxes } from './platforms/firefox.js'
@@ -72,6 +73,8 @@ export const tools = {
   vite6: vite('6.4.6'),
   vite7: vite('7.3.8'),
   vite8: vite('8.4.4'),
+  'create-vite': createVite('9.4.1', 'vanilla-ts'),
+  'create-vite-react': createVite('9.4.1', 'react-ts'),
   git: { ...vite('5.4.21'), fromGit: true },
   webpack: {
     packages: ['webpack@5.113.0', 'webpack-cli@7.3.3'],

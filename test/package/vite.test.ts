@@ -1,0 +1,44 @@
+/** README's lines in projects like those of `npm create vite`. `test/tools/create-vite.ts` uses the real templates. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { it, onTestFinished } from 'vitest'
+import { root } from '../../scripts/tree.js'
+import { pack } from '../tools/pack.js'
+import { Project } from '../tools/project.js'
+import { engines, readmeConfig, readmeLines, shareAtEachServer } from '../tools/readme-app.js'
+
+/** Bound for what takes half a minute on a quiet machine, ms. */
+const busy = 600_000
+
+const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+
+const reactLines = `
+import { RoomProvider, useObservable } from 'comity/react'
+import { createRoot } from 'react-dom/client'
+
+const Title = () => <h1>{useObservable(room.variable<string>('title'))}</h1>
+createRoot(document.getElementById('app')!).render(<RoomProvider room={room}><Title /></RoomProvider>)
+`
+
+/** A project that has Vite, Comity's tarball and these packages. `more` follows README's lines in `main`. */
+async function appWith(main: string, more: string, ...packages: readonly string[]): Promise<Project> {
+  const app = new Project()
+  onTestFinished(() => app.remove())
+  app.write('package.json', JSON.stringify({ type: 'module', scripts: { build: 'vite build' } }))
+  app.write('index.html', `<!doctype html><body><div id="app"></div><script type="module" src="/${main}"></script>`)
+  app.write('vite.config.ts', readmeConfig())
+  app.write(main, readmeLines() + more)
+  const pinned = ['vite', ...packages].map((name) => `${name}@${devDependencies[name]}`)
+  await app.install((await pack(app.folder)).tarball, ...pinned)
+  return app
+}
+
+it('a plain app shares a room at each of its servers, in Chromium', { timeout: busy }, async () => {
+  await shareAtEachServer(await appWith('src/main.ts', ''), 'Chromium')
+})
+
+const other = engines.at(-1) ?? 'Chromium'
+
+it(`a React app shares a room at each of its servers, in ${other}`, { timeout: busy }, async () => {
+  await shareAtEachServer(await appWith('src/main.tsx', reactLines, 'react', 'react-dom'), other)
+})
