@@ -18,7 +18,7 @@ export const readmeConfig = (): string => blockOf('README.md', "from 'comity/vit
 
 /** The first lines of `main.ts`. A last line hands their room to the test. */
 export const readmeLines = (): string =>
-  `${blockOf('README.md', "openRoom('notes', { askName: true })").text}Object.assign(window, { notes: room })\n`
+  `${blockOf('README.md', "openRoom('notes', { askName: true })").text}Object.assign(window, { readmeRoom: room })\n`
 
 /** Chromium, and Firefox if the machine has it. */
 export const engines: readonly Engine[] = findFirefox() ? ['Chromium', 'Firefox'] : ['Chromium']
@@ -67,7 +67,7 @@ async function shareRoom(browser: Browser, url: string): Promise<void> {
 }
 
 /** The page's window, once README's lines have run. */
-type Opened = Window & { notes?: Room }
+type Opened = Window & { readmeRoom?: Room }
 
 /** A person with a browser of her own: its storage and its locks are apart from those of the others. */
 class Person {
@@ -87,7 +87,7 @@ class Person {
     const person = new Person(page)
     await page.goto(url)
     await (await page.waitForSelector('[data-comity-bar] >>> input[autocomplete=nickname]'))?.type(`${name}\n`)
-    await page.waitForFunction(() => 'notes' in window)
+    await page.waitForFunction(() => 'readmeRoom' in window)
     return person
   }
 
@@ -99,13 +99,15 @@ class Person {
 
   async write(title: string): Promise<void> {
     await this.#page.evaluate(
-      async (title) => void (await (window as Opened).notes?.variable('title').set(title)),
+      async (title) => void (await (window as Opened).readmeRoom?.variable('title').set(title)),
       title,
     )
   }
 
   async reads(title: string): Promise<void> {
-    await expect.poll(() => this.#page.evaluate(() => (window as Opened).notes?.variable('title').current)).toBe(title)
+    await expect
+      .poll(() => this.#page.evaluate(() => (window as Opened).readmeRoom?.variable('title').current))
+      .toBe(title)
   }
 
   /** Closes the browser once the bar says "Saved". The page must have loaded once, and each built file at most once. */
