@@ -5,7 +5,7 @@ import { it, onTestFinished } from 'vitest'
 import { root } from '../../scripts/tree.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
-import { engines, readmeConfig, readmeLines, shareAtEachServer } from '../tools/readme-app.js'
+import { engines, shareAtEachServer, writeApp } from '../tools/readme-app.js'
 
 /** Bound for what takes half a minute on a quiet machine, ms. */
 const busy = 600_000
@@ -20,14 +20,11 @@ const Title = () => <h1>{useObservable(room.variable<string>('title'))}</h1>
 createRoot(document.getElementById('app')!).render(<RoomProvider room={room}><Title /></RoomProvider>)
 `
 
-/** A project that has Vite, Comity's tarball and these packages. `more` follows README's lines in `main`. */
+/** A project that has Vite, Comity's tarball and these packages. */
 async function appWith(main: string, more: string, ...packages: readonly string[]): Promise<Project> {
   const app = new Project()
   onTestFinished(() => app.remove())
-  app.write('package.json', JSON.stringify({ type: 'module', scripts: { build: 'vite build' } }))
-  app.write('index.html', `<!doctype html><body><div id="app"></div><script type="module" src="/${main}"></script>`)
-  app.write('vite.config.ts', readmeConfig())
-  app.write(main, readmeLines() + more)
+  writeApp(app, main, more)
   const pinned = ['vite', ...packages].map((name) => `${name}@${devDependencies[name]}`)
   await app.install((await pack(app.folder)).tarball, ...pinned)
   return app

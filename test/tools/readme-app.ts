@@ -20,6 +20,14 @@ export const readmeConfig = (): string => blockOf('README.md', "from 'comity/vit
 export const readmeLines = (): string =>
   `${blockOf('README.md', "openRoom('notes', { askName: true })").text}Object.assign(window, { readmeRoom: room })\n`
 
+/** Writes the files of an app that has no packages yet. `more` follows README's lines in `main`. */
+export function writeApp(app: Project, main = 'src/main.ts', more = ''): void {
+  app.write('package.json', JSON.stringify({ type: 'module', scripts: { build: 'vite build' } }))
+  app.write('index.html', `<!doctype html><body><div id="app"></div><script type="module" src="/${main}"></script>`)
+  app.write('vite.config.ts', readmeConfig())
+  app.write(main, readmeLines() + more)
+}
+
 /** Chromium, and Firefox if the machine has it. */
 export const engines: readonly Engine[] = findFirefox() ? ['Chromium', 'Firefox'] : ['Chromium']
 

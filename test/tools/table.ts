@@ -9,6 +9,7 @@ import { runtime } from './platforms/runtimes.js'
 import type { Project } from './project.js'
 import { ours } from './project.js'
 import { nextApp, react18 } from './react.js'
+import { shareAtEachServer, writeApp } from './readme-app.js'
 import { site } from './site.js'
 import { react18Board, reactStarter, starter } from './starter.js'
 import { jest, vitest } from './test-runners.js'
@@ -73,6 +74,7 @@ export const tools = {
   vite6: vite('6.4.6'),
   vite7: vite('7.3.8'),
   vite8: vite('8.4.4'),
+  'vite6-plugin': { packages: ['vite@6.4.6'], prepare: writeApp, check: (app) => shareAtEachServer(app, 'Chromium') },
   'create-vite': createVite('9.4.1', 'vanilla-ts'),
   'create-vite-react': createVite('9.4.1', 'react-ts'),
   git: { ...vite('5.4.21'), fromGit: true },
