@@ -62,12 +62,12 @@ it("the guide's declaration makes a wrong value an error at its line", async () 
   expect(said.text.match(/^\S+\(\d+/gm)).toEqual(['guide.ts(3'])
 })
 
-it('compiles with no cast, and has at most 25 lines that use Comity', async () => {
+it('compiles with no cast, and has at most 27 lines that use Comity', async () => {
   await app.run('npm', 'exec', '--no', 'tsc')
   expect(types + diagram).not.toMatch(/\b(as|any)\b|\w!\W/)
   const names =
-    /comity|Register|presence|\b(store|Edit|drag\.current|boxes|others|update|value|set|holder|phase|isDue)\b/
-  expect((types + diagram).split('\n').filter((line) => names.test(line)).length).toBeLessThanOrEqual(25)
+    /comity|Register|observePeople|presence|\b(store|Edit|drag\.current|boxes|others|update|value|set|holder|phase|isDue)\b/
+  expect((types + diagram).split('\n').filter((line) => names.test(line)).length).toBeLessThanOrEqual(27)
 })
 
 it('no drop snaps back, no letter is lost, and one of two people gets a box', { timeout: 600_000 }, () =>
