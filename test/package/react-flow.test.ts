@@ -131,6 +131,7 @@ it('no drop snaps back, no letter is lost, and one of two people gets a box', { 
     await expect(a.getByText('◤')).toBeVisible()
     await expect(a.getByText('Saving…')).toBeHidden()
     // The picture of the manual.
+    await a.setViewportSize({ width: 576, height: 720 })
     await a.locator('main section').screenshot({ path: join(root, 'test-results/react-flow.png') })
     await b.reload()
     await expect(b.locator('input[value="ship the order"], input[value="send the invoice"]')).toHaveCount(2)
