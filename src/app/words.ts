@@ -51,6 +51,7 @@ export const english = {
 
   returning: 'Have you been in this room before?',
   iAm: (name: string): string => `I am ${name}`,
+  newcomer: 'If not, join under a new name.',
   yourName: 'Your name',
   join: 'Join',
   nameTaken: (name: string): string => `${name} is in this room already. Please choose another name.`,

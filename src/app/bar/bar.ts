@@ -59,7 +59,8 @@ export class Bar {
     this.#invite.hidden = true
     this.#menu.hidden = !others
     this.#status.textContent = words.loading
-    const row = element('div', 'line', element('div', 'facts', this.#status, this.#people), this.#invite, this.#menu)
+    const facts = element('div', 'facts', this.#status, this.#people)
+    const row = element('div', 'line top', facts, this.#invite, this.#menu)
     this.#root = element('section', '', row, this.#panel, this.#failure, this.#question, this.#wayOut)
     this.#root.setAttribute('aria-label', words.bar)
     this.#root.onkeydown = (event) => {

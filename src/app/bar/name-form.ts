@@ -37,7 +37,9 @@ export function askForName(words: Words, parent: HTMLElement, question: NameQues
       if (text === shown) return
       shown = text
       const buttons = choices.map(([user, { name }]) => button(words.iAm(name), () => end({ user })))
-      fill(known, ...(buttons[0] ? [element('p', '', words.returning), element('div', 'buttons', ...buttons)] : []))
+      if (buttons.length === 0) return fill(known)
+      const [ask, orElse] = [element('p', '', words.returning), element('p', 'apart', words.newcomer)]
+      fill(known, ask, element('div', 'buttons', ...buttons), orElse)
     })
 
     function end(answer: NameAnswer | null): void {

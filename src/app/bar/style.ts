@@ -31,9 +31,12 @@ button.main { font-weight: 600 }
 .stack, .notice, label, li { display: grid; gap: 8px; align-content: start }
 label { gap: 2px }
 .quiet, dt { opacity: .75 }
+.apart { margin-top: 8px }
+[role="alert"] .buttons > * { flex-grow: 1 }
 .warning { font-weight: 600 }
 
-.facts { display: grid; column-gap: 16px }
+.top { align-items: start }
+.facts { display: grid; column-gap: 16px; align-self: center }
 .status::before {
   content: ""; display: inline-block; width: 8px; height: 8px; margin-inline-end: 6px; border-radius: 50%;
   background: #888; vertical-align: 1px;
