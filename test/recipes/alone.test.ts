@@ -167,13 +167,14 @@ it('gates that have worked apart keep all tickets and sales, and list the ticket
   expect(showConflicts).toHaveBeenCalledWith(['ticket/both'])
 })
 
-it('joins after a reload without waiting for the room, also if the service worker is refused', async () => {
-  const { story, a } = await threeTabs('offline start', withoutMailbox)
+it('opens the room first and registers the service worker once it is ready, also if that is refused', async () => {
+  const { story, a } = await threeTabs('offline start')
   a.reload()
   const navigator = { serviceWorker: { register: () => Promise.reject(failure) } }
   const room = await story.run<Room>(a, blockOf(manual, 'serviceWorker'), { navigator }, 'room')
-  expect([room.status, story.logged]).toEqual(['joining', [[failure]]])
-  await story.settle(room.ready)
+  expect([room.status, story.logged]).toEqual(['joining', []])
+  await story.until(() => story.logged.length > 0)
+  expect([room.status, story.logged]).toEqual(['ready', [[failure]]])
 })
 
 itRunsEveryBlock(manual, {
