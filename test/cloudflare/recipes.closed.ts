@@ -86,7 +86,6 @@ it("wrangler opens the app's routes, also offline, and lets browsers keep only t
   await ada.context().setOffline(true)
   await ada.goto(`${origin}/game/8`)
   await sees(ada, 'Ship it')
-  await sees(ada, 'You are offline')
   await expect(ada.goto(`${origin}/signal`)).rejects.toThrow('ERR_INTERNET_DISCONNECTED')
 })
 

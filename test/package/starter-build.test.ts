@@ -84,9 +84,10 @@ it('in a folder of its host, can be installed, follows a deploy and opens offlin
   await expect(statusOf(old)).toHaveText('Saved')
 
   await old.context().setOffline(true)
+  paths.length = 0
   await old.reload()
   await expect(old.getByLabel('Note')).toHaveText('Ship it')
-  await expect(statusOf(old)).toContainText('You are offline')
+  expect(paths).not.toContain('/app/')
   await old.context().setOffline(false)
 
   await deploy('VITE_SIGNALING=/signal', 'second')

@@ -41,8 +41,7 @@ export async function followTutorial(app: Project): Promise<void> {
     await expect.poll(output).toContain(encodeQR(url, 'ascii', { border: 4 }).trim())
     await inviteLater(desk, url)
     await share(desk, url)
-    const code = (await a.locator('img').getAttribute('src')) ?? ''
-    expect(decodeURIComponent(code)).toContain(encodeQR(a.url(), 'svg', { border: 4 }))
+    await showsCode(await a.context().newPage(), url)
 
     const isReact = app.read('index.html').includes('main.tsx')
     const oldScript = /assets\/index-.*?\.js/.exec(app.read('dist-lan/index.html'))?.[0]
@@ -181,6 +180,14 @@ async function inviteLater({ a, b }: Desk, url: string): Promise<void> {
   await enterAs(b, 'Ben')
   await expect(b.getByLabel('Note')).toHaveText('For later')
   await expect(statusOf(b)).toHaveText('Saved')
+}
+
+/** The page has no QR code at 127.0.0.1, so this one gets there by a name. */
+async function showsCode(page: Page, url: string): Promise<void> {
+  await makeRoom(page, url.replace('127.0.0.1', 'laptop.localhost'))
+  const code = (await page.getByRole('img').getAttribute('src')) ?? ''
+  expect(decodeURIComponent(code)).toContain(encodeQR(page.url(), 'svg', { border: 4 }))
+  await page.close()
 }
 
 /** Both pages type at once, one at each end of the note. Each keeps its letters and its caret. */
