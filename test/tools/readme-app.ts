@@ -1,6 +1,6 @@
 /** README's lines for an existing app, and three people who use that app at each of its servers. Not on Windows. */
 import { stripVTControlCharacters } from 'node:util'
-import { type Browser, launch, type Page } from 'puppeteer-core'
+import { type Browser, type ElementHandle, launch, type Page } from 'puppeteer-core'
 import { chromiumArgs } from '../../scripts/chromium.js'
 import { findFirefox } from '../../scripts/firefox.js'
 import { freePort } from '../../scripts/port.js'
@@ -81,27 +81,30 @@ type Opened = Window & { readmeRoom?: Room }
 class Person {
   readonly #page: Page
   readonly #errors: unknown[] = []
-  #loads = 0
 
   private constructor(page: Page) {
     this.#page = page
     page.on('pageerror', (error) => this.#errors.push(error))
-    page.on('domcontentloaded', () => (this.#loads += 1))
-    page.setDefaultTimeout(120_000)
+    page.setDefaultTimeout(60_000)
   }
 
   static async open(browser: Browser, url: string, name: string): Promise<Person> {
     const page = await (await browser.createBrowserContext()).newPage()
     const person = new Person(page)
     await page.goto(url)
-    await (await page.waitForSelector('[data-comity-bar] >>> input[autocomplete=nickname]'))?.type(`${name}\n`)
+    await (await person.#find('input[autocomplete=nickname]'))?.type(`${name}\n`)
     await page.waitForFunction(() => 'readmeRoom' in window)
     return person
   }
 
+  /** With `visible`, Puppeteer looks at each frame. Otherwise it waits for a change outside the bar's shadow root. */
+  #find(selector: string): Promise<ElementHandle | null> {
+    return this.#page.waitForSelector(`[data-comity-bar] >>> ${selector}`, { visible: true })
+  }
+
   async invite(): Promise<string> {
-    await (await this.#page.waitForSelector('[data-comity-bar] >>> button::-p-text(Invite)'))?.click()
-    const field = await this.#page.waitForSelector('[data-comity-bar] >>> input[readonly]')
+    await (await this.#find('button::-p-text(Invite)'))?.click()
+    const field = await this.#find('input[readonly]')
     return (await field?.evaluate((input) => (input as HTMLInputElement).value)) ?? ''
   }
 
@@ -118,14 +121,15 @@ class Person {
       .toBe(title)
   }
 
-  /** Closes the browser once the bar says "Saved". The page must have loaded once, and each built file at most once. */
+  /** Closes the browser once the bar says "Saved". The page must not have reloaded, nor fetched a built script twice. */
   async leave(): Promise<void> {
     const status = () => this.#page.$eval('[data-comity-bar] >>> [role=status]', ({ textContent }) => textContent)
     await expect.poll(status).toBe('Saved')
     const fetched = await this.#page.evaluate(() => performance.getEntriesByType('resource').map(({ name }) => name))
     const scripts = fetched.filter((name) => /\/assets\/.*\.js$/.test(name))
     expect(scripts).toEqual([...new Set(scripts)])
-    expect({ loads: this.#loads, errors: this.#errors }).toEqual({ loads: 1, errors: [] })
+    const load = await this.#page.evaluate(() => performance.getEntriesByType('navigation')[0]?.toJSON().type)
+    expect({ load, errors: this.#errors }).toEqual({ load: 'navigate', errors: [] })
     await this.#page.browserContext().close()
   }
 }
