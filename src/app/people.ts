@@ -27,9 +27,12 @@ const prefix = 'comity:guests/people/'
 
 const observed = /* @__PURE__ */ new WeakMap<object, Loadable<People>>()
 
-/** The names by `user`. Any member can write any value there. */
+/**
+ * The names by `user`. Any member can write any value there. The browser that has made the room does not wait for
+ * them, since it cannot found that room while signaling is down.
+ */
 export function namesOf(room: AnyRoom): VariableMap<unknown> {
-  return room.variables<unknown>(prefix, { until: 'synced' })
+  return room.variables<unknown>(prefix, { until: openedOf(room)?.isOwn ? 'local' : 'synced' })
 }
 
 /**

@@ -193,3 +193,13 @@ it('shows what another member has written as text, and skips what is no name', a
   expect(texts('.notice .buttons button')).toEqual(['I am <img src=x>', 'I am Ann', `I am ${'w'.repeat(64)}`])
   expect(bar()?.querySelector('img')).toBeNull()
 })
+
+it('a browser that makes a room asks at once, also while it has no mailbox and signaling is down', async () => {
+  const { open, openAs, network } = await planVisits()
+  const options = { server: false, signaling: '/signal' } as const
+  network.goOffline('ann')
+  const first = await openAs('Ann', 'ann', '/', options)
+  expect([first.room.status, namesIn(first.room)]).toEqual(['joining', ['Ann']])
+  await first.close()
+  expect(namesIn((await open('ann', '/', { ...options, askName: true })).room)).toEqual(['Ann'])
+})

@@ -102,7 +102,8 @@ export class Visit {
     const room = await this.#join<unknown, unknown>(this.name, options)
     this.#room = room
     signal.throwIfAborted()
-    noteOpened(room, { words, asksName: Boolean(askName), linkedSecret: this.#known?.secret })
+    const isOwn = Boolean(chosen.create && this.#known?.isOwn)
+    noteOpened(room, { words, asksName: Boolean(askName), linkedSecret: this.#known?.secret, isOwn })
     this.#bar?.follow(room)
     return room
   }
