@@ -88,7 +88,7 @@ it("tells who is here and who holds a lock, and keeps the names out of the app's
   expect([namesIn(ben.room), people.current.ofPeer(null)]).toEqual([['Ann is away', 'Ben', 'Cat'], undefined])
   expect([ben.texts('.people'), undecided.texts('.people')]).toEqual([['2 here: Ben (you), Cat'], []])
   await cat.close()
-  await until(() => ben.texts('.people')[0] === '1 here: Ben (you)')
+  await until(() => ben.texts('.people')[0] === 'Only you are here, Ben')
   const variables = ben.room.variables('')
   await done(variables.loaded)
   expect(variables.current.size).toBe(0)

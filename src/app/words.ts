@@ -34,6 +34,7 @@ export const english = {
   reload: 'Reload',
 
   alone: 'Only you are here',
+  aloneAs: (name: string): string => `Only you are here, ${name}`,
   count: (count: number): string => `${count} people are here`,
   names: (names: readonly string[]): string => `${names.length} here: ${names.join(', ')}`,
   you: (name: string): string => `${name} (you)`,

@@ -143,7 +143,7 @@ it('`#pricing` opens her latest room, a link that was cut off says so, and offli
   const offline = await visit(phone, url)
   await expect(title(offline)).toHaveValue('Rome')
   await says(offline, /^(Saved|Only on this device) · (You are offline|The server does not answer)/)
-  await shows(offline, '1 here: Ann (you)')
+  await shows(offline, 'Only you are here, Ann')
 })
 
 it('a player has her seat in another browser and after an eviction, and her two votes count once', async () => {

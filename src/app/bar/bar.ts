@@ -129,6 +129,7 @@ export class Bar {
     const words = this.#words
     const names = [...people].flatMap(([user, { name, isHere }]) => (isHere && user !== self ? name : []))
     const own = this.#opening.askName && people.get(self)?.name
+    if (own && names.length === 0) return words.aloneAs(own)
     if (own) return words.names([words.you(own), ...names.sort((a, b) => a.localeCompare(b))])
     return names.length > 0 ? words.count(names.length + 1) : words.alone
   }

@@ -30,7 +30,7 @@ button.main { font-weight: 600 }
 .field { align-items: end }
 .stack, .notice, label, li { display: grid; gap: 8px; align-content: start }
 label { gap: 2px }
-.quiet, dt { opacity: .75 }
+.quiet, dt { opacity: .85 }
 .apart { margin-top: 8px }
 [role="alert"] .buttons > * { flex-grow: 1 }
 .warning { font-weight: 600 }
