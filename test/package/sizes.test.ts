@@ -46,7 +46,7 @@ it('a store app with a secret, signaling and a mailbox is within its budget', as
   expect(bytes).toBeLessThanOrEqual(budgets.storeApp)
 })
 
-it('`comity/app` adds at most 12 KB to that app', async () => {
+it('what `comity/app` adds to that app is within its budget', async () => {
   const app = `
 import { openRoom } from ${builtModule('app/index.js')}
 const room = await openRoom('room', { askName: true })

@@ -136,8 +136,12 @@ export class Project {
     return `http://127.0.0.1:${address.port}/`
   }
 
+  async stopServers(): Promise<void> {
+    for (const stop of this.#stops.splice(0)) await stop()
+  }
+
   async remove(): Promise<void> {
-    for (const stop of this.#stops) await stop()
+    await this.stopServers()
     rmSync(this.folder, { recursive: true, force: true })
   }
 }

@@ -49,6 +49,8 @@ export async function shareAtEachServer(app: Project, engine: Engine): Promise<v
     await shareRoom(browser, await app.start('sh', ['-c', line], `http://127.0.0.1:${port}/`))
   } finally {
     await browser.close()
+    // Vite refuses a second development server for one project.
+    await app.stopServers()
   }
 }
 

@@ -43,7 +43,7 @@ function showMicrophone(room: Room): void {
 function showInvite(room: Room): void {
   const { hint, code } = invitePhone(room)
   element('hint').textContent = hint
-  if (code) Object.assign(element('code'), { src: code, hidden: false })
+  if (code) Object.assign(element('code'), { src: `data:image/svg+xml,${code}`, hidden: false })
   element('meeting').textContent = meeting.description
 }
 

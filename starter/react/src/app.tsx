@@ -60,7 +60,7 @@ function Invite(): ReactNode {
     <section>
       <h2>Join by phone</h2>
       <p>{hint}</p>
-      {code && <img src={code} alt="QR code of the invite link" />}
+      {code && <img src={`data:image/svg+xml,${code}`} alt="QR code of the invite link" />}
     </section>
   )
 }
