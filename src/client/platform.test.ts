@@ -44,6 +44,11 @@ it.each([
   expect(refusal({ ...browser, ...globals }, more)).toMatchObject({ name: 'UnsupportedError', missing })
 })
 
+it('a browser without Web Locks is told of Lockdown Mode, which no update ends', () => {
+  expect(String(refusal({ ...browser, navigator: {} }))).toMatch(/no Web Locks: .*Lockdown Mode.*update/)
+  expect(String(refusal({ ...browser, Worker: undefined }))).not.toContain('Lockdown')
+})
+
 it('what is not needed can be missing', () => {
   expect(refusal({ ...browser, indexedDB: undefined }, { storage: 'memory' })).toBeNull()
   expect(refusal(browser, { urls: ['wss://a.example'] })).toBeNull()

@@ -26,13 +26,18 @@ export function requirePlatform({
       `${location.origin} is not a secure context, so the browser has no Web Locks and no WebCrypto here: use https or localhost`,
     )
   }
-  const need = (isThere: boolean, missing: Missing, name: string) => {
-    if (!isThere) throw new UnsupportedError(missing, `this browser has no ${name}: update it, or use another one`)
+  const need = (isThere: boolean, missing: Missing, name: string, remedy = 'update it, or use another one') => {
+    if (!isThere) throw new UnsupportedError(missing, `this browser has no ${name}: ${remedy}`)
   }
   const mayRelay = serverRelay && urls.length > 0
   const needsWebRtc = links === 'webrtc' || (!mayRelay && urls.length + transports.length > 0)
   need(typeof Worker !== 'undefined', 'workers', 'workers')
-  need(Boolean(navigator.locks), 'web-locks', 'Web Locks')
+  need(
+    Boolean(navigator.locks),
+    'web-locks',
+    'Web Locks',
+    'exclude this site from Lockdown Mode, or update the browser',
+  )
   need('throwIfAborted' in AbortSignal.prototype, 'web-locks', 'AbortSignal.throwIfAborted')
   need(storage === 'memory' || typeof indexedDB !== 'undefined', 'indexeddb', 'IndexedDB')
   need(!needsWebRtc || typeof RTCPeerConnection === 'function', 'webrtc', 'WebRTC, and no signaling server relays')
