@@ -156,6 +156,41 @@ describe('[S18][N5] a text that `useEdit` cannot save', () => {
     expect(field).toMatchObject({ state: 'refused', holder: 'ben', value: 'of Ben', draft: `Note:${text}` })
     expect(listed()).toEqual(expected)
   })
+
+  it("goes with `draft` if Ben's lock has refused it at once, while an earlier collision stays", async () => {
+    const { ann, ben, network, field, type, listed, collide, until, done } = await open()
+    await collide('of Ben', ' one')
+    for (const paste of [sentence, `${sentence} yet`]) {
+      const his = editKey<string>(ben.room.store, 'k')
+      his.update((text) => `${text}!`)
+      field.set(field.value + paste)
+      await network.advance(1_000)
+      await done(his.finish())
+      await until(() => field.holder === null)
+    }
+    expect(listed()).toHaveLength(3)
+    await type('?')
+    expect([await done(field.finish()), field.draft]).toEqual([true, undefined])
+    await ann.saved()
+    expect(listed()).toEqual(['Note: one'])
+    await done(ann.room.dismiss(ann.room.unmerged.current.map(({ id }) => id)))
+    await until(() => observeSaving(ann.room).current.state === 'saved')
+  })
+
+  it("stays if she has put a listed text back, and Ben's lock has refused that", async () => {
+    const { ann, ben, network, field, type, listed, collide, until, done } = await open()
+    await collide('of Ben', sentence)
+    const his = editKey<string>(ben.room.store, 'k')
+    his.update((text) => `${text}!`)
+    field.set(`Note:${sentence}`)
+    await network.advance(1_000)
+    await done(his.finish())
+    await until(() => field.holder === null)
+    await type('?')
+    await done(field.finish())
+    await ann.saved()
+    expect(listed()).toEqual([`Note:${sentence}`])
+  })
 })
 
 it.each(everyNth(['offline', 'silent'] as const, 2))(

@@ -33,6 +33,8 @@ export class DraftEntry {
   readonly #taken = new Set<string>()
   /** What the entry has to have, and the edit that has left it. Null while all is saved. */
   #unsaved: { readonly edit: KeyEdit; readonly value: Uint8Array } | null = null
+  /** The entry has only changes that another page's lock has refused, and no text that the room or a list has had. */
+  #isRefusal = true
   #id: string | undefined
   #version = 0
   /** The disk lacks a change of `#unsaved`. */
@@ -73,6 +75,7 @@ export class DraftEntry {
   failed(edit: KeyEdit, draft: unknown): void {
     if (this.#unsaved && this.#edits.indexOf(edit) < this.#edits.indexOf(this.#unsaved.edit)) return
     this.#unsaved = { edit, value: encodeValue(draft) }
+    this.#isRefusal &&= edit.isLockedOut && edit.state === 'refused'
     this.#id ??= idPrefix + this.#peer.platform.randomAuthor()
     void this.#write()
     // A merge may list the saved part of her value only after the edit has failed.
@@ -90,8 +93,14 @@ export class DraftEntry {
     const isListed = this.#unsaved !== null || this.#taken.size > 0
     this.#edits = this.#edits.slice(at)
     this.#unsaved = null
+    this.#isRefusal = true
     this.#stop()
     if (isListed) void this.#write()
+  }
+
+  /** She has saved another value since. The field has shown her a refusal at once, but she may have missed a later loss. */
+  replaced(): void {
+    if (this.#unsaved && this.#isRefusal) this.finished(this.#unsaved.edit)
   }
 
   /** Counts in `room.unsaved` until the disk has the last change. Never rejects. */
@@ -128,6 +137,7 @@ export class DraftEntry {
       from: id,
     }
     const ids = [...taken, ...(record ? this.#parts : [id])]
+    if (record && ids.length > 0) this.#isRefusal = false
     await this.#scope.writing.ask({ type: 'dismiss', ids, ...(record && { record }) }, 'wait')
     for (const one of taken) this.#taken.delete(one)
   }
