@@ -11,7 +11,7 @@ type Shared = 'peerId' | 'settings' | 'members' | 'silences' | 'variables' | 'do
 type ToWorker = 'status' | 'attached' | 'ended' | 'listen' | 'call' | 'watch' | 'watches'
 
 /** The page's peer in a room. All results of `join` for that room have the same one. */
-export interface EntryPeer extends Pick<PagePeer, Options | Shared | 'warn'> {
+export interface EntryPeer extends Pick<PagePeer, Options | Shared | 'warn' | 'ownActions'> {
   readonly connection: Pick<PagePeer['connection'], ToWorker | 'clock' | 'channels' | 'unsaved' | 'calls'>
   readonly platform: Pick<PagePeer['platform'], 'clock' | 'randomAuthor' | 'textStorage' | 'openCopy'>
   readonly waiting: Pick<PagePeer['waiting'], 'listen' | 'why'>

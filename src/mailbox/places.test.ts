@@ -138,6 +138,80 @@ describe('[X8] a move that a reducer has stored offline', () => {
   })
 })
 
+describe('[X8] a stored move that no open game sends', () => {
+  /** A game of two moves. */
+  const short = {
+    initial: [],
+    reduce(moves: string[], move: string) {
+      if (moves.length === 2) throw new Error('the game is over')
+      return [...moves, move]
+    },
+  }
+
+  async function moveOffline() {
+    const trip = await plan()
+    const { enter, network, reach, done } = trip
+    const ann = await enter('ann')
+    const game = replicate(ann.room, 'chess', short)
+    await done(game.dispatch('e4'))
+    await reach(ann, 'saved')
+    network.goOffline('ann')
+    await network.advance(1_000)
+    game.dispatch('e5').catch(() => {})
+    await network.advance(1_000)
+    await ann.crash()
+    network.goOnline('ann')
+    return trip
+  }
+
+  it.each([
+    ['the rules', 0, 'the game is over'],
+    ['a new version', 1, 'version'],
+  ])('is no unsent work after a refusal by %s, and stays in `dropped`', async (_, version, why) => {
+    const { enter, visit, reach, done, until, logOut, close } = await moveOffline()
+    await visit('ben', ({ room }) => done(replicate(room, 'chess', short).dispatch('d5')))
+    for (const opensGame of [true, false, true]) {
+      const ann = await enter('ann')
+      if (opensGame) {
+        const game = replicate(ann.room, 'chess', { ...short, version, migrate: (moves) => moves as string[] })
+        await until(() => game.dropped.length > 0)
+        expect(game.dropped).toMatchObject([{ action: 'e5', message: expect.stringContaining(why) }])
+      }
+      await reach(ann, 'saved')
+      await close(ann)
+    }
+    expect(await logOut()).toBe('deleted')
+  })
+
+  it.each([
+    ['name', 'draughts', 'ann'],
+    ['user', 'chess', 'anna'],
+  ])(
+    'is no work of a page whose game has another %s, and still keeps forget from deleting it',
+    async (_, name, user) => {
+      const { enter, reach, logOut, close } = await moveOffline()
+      const ann = await enter('ann', { user })
+      replicate(ann.room, name, short)
+      await reach(ann, 'saved')
+      await close(ann)
+      expect(await logOut()).toMatch(/^UnsentWorkError: .*replicate/)
+    },
+  )
+
+  it('is local in the page that has closed its game, also beside an open one', async () => {
+    const { enter, network, stuck, reach } = await moveOffline()
+    network.goOffline('ann')
+    const ann = await enter('ann')
+    replicate(ann.room, 'draughts', short)
+    replicate(ann.room, 'chess', short).close()
+    network.goOnline('ann')
+    await network.advance(10_000)
+    expect(await stuck(ann)).toContain('replicate')
+    replicate(ann.room, 'chess', short)
+    await reach(ann, 'saved')
+  })
+})
+
 describe('[X8] the pending copy of a game', () => {
   it('is saved, since another browser merges it from the box', async () => {
     const { enter, network, reach, done, until, logOut, close } = await plan()

@@ -208,11 +208,12 @@ export class Saving {
   }
 
   #whyWaiting(): ComityError | undefined {
-    const { localName, platform, hasDatabases } = this.#peer
+    const { localName, platform, hasDatabases, ownActions } = this.#peer
     const [document] = this.#withheld
     const why = whyWaiting(localName, {
       withheld: document?.name,
       unmerged: this.#unmerged,
+      ownActions,
       storage: () => platform.textStorage?.() ?? (hasDatabases ? localStorage : undefined),
     })
     return why ? new ComityError('conflict', why) : undefined

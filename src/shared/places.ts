@@ -14,6 +14,9 @@
  *
  * The last two need no mark, since the disk itself shows them. The conflicts of a variable and the dropped actions in a
  * game are part of the room, so they are saved with it.
+ *
+ * One kind of work does not keep a page from `saved`: a page that has opened a game ignores the stored actions that none
+ * of its games has taken. They may be of a name, a version or a user that the app never opens again.
  */
 import { isCopyId } from './reducer-copy.js'
 
@@ -22,6 +25,8 @@ export interface Places {
   /** The name of a document whose provider is disconnected and has edits. */
   readonly withheld?: string | undefined
   readonly unmerged: readonly Entry[]
+  /** The only keys of stored actions that count. Default: all of the room. */
+  readonly ownActions?: ReadonlySet<string> | undefined
   /** Returns the browser's `localStorage`. It may throw. */
   readonly storage: () => Pick<Storage, 'length' | 'key' | 'getItem'> | undefined
 }
@@ -33,11 +38,11 @@ export interface Entry {
 }
 
 /** Names the first of these places that has work, with the remedy. `room` is the room's local name. */
-export function whyWaiting(room: string, { withheld, unmerged, storage }: Places): string | undefined {
+export function whyWaiting(room: string, { withheld, unmerged, storage, ownActions }: Places): string | undefined {
   if (withheld !== undefined) return `the provider of the Yjs document ${JSON.stringify(withheld)} is disconnected`
   if (unmerged.some((entry) => !isPending(entry))) return 'room.unmerged lists a conflict. Resolve or dismiss it'
   if (unmerged.length > 0) return 'room.unmerged has a pending write. Keep the room open'
-  return hasActions(room, storage) ? 'a game has stored actions. Call replicate()' : undefined
+  return hasActions(room, storage, ownActions) ? 'a game has stored actions. Call replicate()' : undefined
 }
 
 export function isPending({ reason }: Entry): boolean {
@@ -49,14 +54,13 @@ export function isOutsideBox({ id, reason }: Entry): boolean {
   return reason !== 'dismissed' && !isCopyId(id)
 }
 
-/** `reducer/page/saved.ts` writes these keys. Its seeds and its own kinds of action are no work of a person. */
-function hasActions(room: string, open: Places['storage']): boolean {
+/** `reducer/page/saved.ts` writes these keys. Its seeds, its own kinds of action and dropped actions wait for nothing. */
+function hasActions(room: string, open: Places['storage'], only: Places['ownActions']): boolean {
   try {
     const storage = open()
-    for (let i = 0; storage && i < storage.length; i++) {
-      const key = storage.key(i)
-      if (key?.startsWith(`comity:actions:${room.length}:${room}:`) && storage.getItem(key)?.includes('"kind":"app"'))
-        return true
+    for (const key of only ?? Array.from({ length: storage?.length ?? 0 }, (_, i) => storage?.key(i))) {
+      const record = key?.startsWith(`comity:actions:${room.length}:${room}:`) ? storage?.getItem(key) : null
+      if (record?.includes('"kind":"app"') && !record.includes('"isDropped":true')) return true
     }
   } catch {
     // A browser that refuses `localStorage` has stored no action.

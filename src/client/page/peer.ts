@@ -63,6 +63,8 @@ export class PagePeer implements SharedRoom {
   /** For each of `members`, how long it had been silent when the worker listed it, ms. */
   silences: readonly number[] = []
   suspended = false
+  /** The keys of the stored actions that this page's games have to send. Absent until it opens a game (X8). */
+  ownActions: Set<string> | undefined
   #joining: Joining
   readonly platform: PagePlatform
   readonly #onClosed: () => void

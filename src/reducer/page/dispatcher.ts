@@ -126,6 +126,7 @@ export class Dispatcher<S, A> {
     const { context, follower, outbox, saved, dropped } = this.#player
     const { engine, stop } = context
     if (earlier.action.version > engine.version) return
+    saved.take(earlier.action)
     // In a microtask, since a render may call `replicate`, and `room.unsaved` calls its subscribers at once.
     const counted =
       earlier.action.kind === 'app' ? Promise.resolve().then(() => context.peer.connection.unsaved.add()) : null
@@ -140,12 +141,14 @@ export class Dispatcher<S, A> {
       reject: (error) => {
         uncount()
         const { action } = one
-        const { message } = error as Error
+        const { message, cause } = error as Error
         // It stays saved for a page that can write it.
         if (stop.signal.aborted || follower.view.fault) return
         if (action.kind !== 'app') return saved.remove(action)
         const isOld = action.version < engine.version
         const isUnknown = isOutcomeUnknown(error) || (isOld && outbox.mayBeElsewhere(one))
+        // After a refusal of the store, such as for its size, the next visit may still get the action in.
+        if (!isOutcomeUnknown(error) || !cause || cause instanceof ActionRefusedError) saved.drop(action)
         dropped.add({ action, message, reason: isUnknown ? 'unknown' : isOld ? 'outdated' : 'refused' })
       },
     }

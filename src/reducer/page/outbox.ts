@@ -236,7 +236,8 @@ export class Outbox<S, A> {
 
   #reject(isChosen: (one: Pending<S>) => boolean, error: unknown): void {
     const why = error instanceof Error ? error.message : String(error)
-    for (const { isInDoubt, reject } of this.take(isChosen)) reject(isInDoubt ? unknown(why) : error)
+    for (const { isInDoubt, reject } of this.take(isChosen))
+      reject(isInDoubt ? Object.assign(unknown(why), { cause: error }) : error)
   }
 }
 

@@ -60,6 +60,7 @@ export class Saved<S, A> {
   constructor(context: Context<S, A>, follower: Follower<S, A>) {
     this.#context = context
     this.#follower = follower
+    context.peer.ownActions ??= new Set()
     // `forget` deletes the keys that begin like this, up to the reducer's prefix. `shared/places.ts` reads them.
     this.#prefix = `${savedPrefix}${context.peer.localName.length}:${context.peer.localName}:${context.prefix}`
   }
@@ -93,6 +94,7 @@ export class Saved<S, A> {
       const value = JSON.stringify({ ...action, kind: storedKinds[encodeKind(action.kind)], bytes, ...place })
       if (storage) this.#reserve(storage, key.length + value.length)
       storage?.setItem(key, value)
+      this.take(action)
       this.#hasFailed = false
     } catch (cause) {
       const remedy =
@@ -103,7 +105,21 @@ export class Saved<S, A> {
     }
   }
 
+  /** The page is not `saved` while that action is stored, also once its game is closed. */
+  take(action: Action): void {
+    this.#context.peer.ownActions?.add(this.#prefix + idOf(action))
+  }
+
+  /** The action can never go in, so it is no unsent work. It stays stored for the list `dropped`. */
+  drop(action: Action): void {
+    const key = this.#prefix + idOf(action)
+    this.#attempt((storage) => {
+      storage.setItem(key, JSON.stringify({ ...JSON.parse(storage.getItem(key) ?? ''), isDropped: true }))
+    })
+  }
+
   remove(action: Action): void {
+    this.#context.peer.ownActions?.delete(this.#prefix + idOf(action))
     this.#allowance ??= 0
     this.#attempt((storage) => storage.removeItem(this.#prefix + idOf(action)))
   }
