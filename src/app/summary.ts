@@ -5,7 +5,6 @@ import { type Observable, ObservableValue } from '../client/observable.js'
 import type { Waiting } from '../client/page/waiting/waiting.js'
 import type { Room } from '../client/room.js'
 import { MailboxError, observeSaving, type SavingStatus } from '../mailbox/index.js'
-import type { Timer } from '../shared/instant.js'
 import { type AnyRoom, openedOf } from './opened.js'
 import { english, type Words } from './words.js'
 
@@ -36,9 +35,6 @@ export interface Summary {
   readonly error?: Error
 }
 
-/** Time between two looks while a call waits in a ready room, ms. No event tells the end of that wait. */
-const lookEvery = 250
-
 const observed = /* @__PURE__ */ new WeakMap<object, Observable<Summary>>()
 
 /**
@@ -61,31 +57,18 @@ function follow(room: AnyRoom): Observable<Summary> {
   const read = (): Summary => summarize(room, saving.current, why, failure, words)
   const summary = new ObservableValue(read())
   const end = new AbortController()
-  let timer: Timer | undefined
 
   function update(): void {
-    timer?.cancel()
     // A ready room has a reason only while a call waits for the mailbox or for signaling.
-    if (why && room.status === 'ready') {
-      if (connection.calls.gate?.isWaiting) timer = connection.clock.after(lookEvery, update)
-      else listenAfresh()
-    }
+    if (room.status === 'ready' && !connection.calls.gate?.isWaiting) why = undefined
     const next = read()
     if (next.text !== summary.current.text || next.state !== summary.current.state) summary.set(next)
   }
 
-  let stopListening: (() => void) | undefined
-  /** A listener hears each reason only once, so the next wait needs a new one. */
-  function listenAfresh(): void {
-    why = undefined
-    stopListening?.()
-    stopListening = waiting.listen((reason) => {
-      why = reason
-      update()
-    })
-  }
-
-  listenAfresh()
+  const stopListening = waiting.listen((reason) => {
+    why = reason
+    update()
+  }, update)
   saving.subscribe(update, end)
   room.members.subscribe(update)
   for (const type of ['online', 'offline']) globalThis.addEventListener?.(type, update, { signal: end.signal })
@@ -97,8 +80,7 @@ function follow(room: AnyRoom): Observable<Summary> {
   room.observeStatus().subscribe(({ status }) => {
     if (status === 'ready') failure = undefined
     if (status !== 'left') return update()
-    timer?.cancel()
-    stopListening?.()
+    stopListening()
     end.abort()
     summary.end()
   })

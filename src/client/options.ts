@@ -110,7 +110,8 @@ export interface JoinOptions<P = DeclaredState> {
   whenNoQuorum?: 'wait' | 'reject'
   /**
    * Called when the room is not ready 2.5 s after `join`, when it loses its quorum later, and when
-   * the reason changes. The wait is over when `room.status` is `ready`. Default: one warning on the
+   * the reason changes. The wait is over when `observeStatus` and `statuschange` tell of `ready`.
+   * They repeat that status after a call has waited in a ready room. Default: one warning on the
    * console for each wait that holds up a call.
    */
   onWaiting?: (why: Waiting) => void

@@ -74,7 +74,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
   readonly #shared: SharedRoom
   readonly #members: ObservableValue<readonly Member<P>[]>
   readonly #status: ObservableValue<StatusView>
-  readonly #statusView = memoize((view: StatusView) => view)
+  #statusView = memoize((view: StatusView) => view)
   readonly #list = memberLister<P>()
   readonly #missing = memoize((missing: readonly string[]) => missing)
   readonly #settings = memoize((settings: Settings) => settings)
@@ -137,7 +137,13 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
       shared.onfailure((failure) => this.dispatchEvent(new CustomEvent('error', { detail: errorOf(failure) }))),
     )
     // A function of its own, since two handles may have one listener.
-    if (onWaiting) this.#stop.push(shared.waiting.listen((why) => onWaiting(why)))
+    if (onWaiting)
+      this.#stop.push(
+        shared.waiting.listen(
+          (why) => onWaiting(why),
+          () => this.#show(true),
+        ),
+      )
     Object.defineProperty(this, Symbol.for(peerKey), { value: shared })
     const writes: EntryWrites = { scope: this.#scope, store: new RoomStore(this.#scope.lasting) }
     Object.defineProperty(this, Symbol.for('comity.writes'), { value: writes })
@@ -355,7 +361,8 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     return this.#statusView({ status, missing, error, peerId })
   }
 
-  #show(): void {
+  /** `repeats`: tells of the status though it has not changed, since apps end the hint of `onWaiting` at `ready`. */
+  #show(repeats = false): void {
     const { connection, peerId } = this.#shared
     const { status, missing, leader } = this
     const term = connection.status?.term ?? 0
@@ -363,11 +370,12 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     this.#shown = { status, missing, leader, term, peerId }
     if (status === 'ready') this.#settleReady.resolve()
     if (status === 'failed' && connection.ended) this.#settleReady.reject(connection.ended)
+    if (repeats) this.#statusView = memoize((view: StatusView) => view)
     this.#status.set(this.#readStatus())
     if (peerId !== before.peerId) this.dispatchEvent(new CustomEvent('identitychange', { detail: { peerId } }))
     // The missing peers may become known later than the loss of the quorum, since links look alive
     // for a while after their other end is gone.
-    if (status !== before.status || missing.join() !== before.missing.join()) {
+    if (repeats || status !== before.status || missing.join() !== before.missing.join()) {
       this.dispatchEvent(new CustomEvent('statuschange', { detail: { status, missing } }))
     }
     if (leader !== before.leader || (leader !== null && term !== before.term)) {

@@ -242,6 +242,7 @@ export class DraftGate implements Gate {
   /** A room that is not ready says why by itself. */
   #tellWhy(): void {
     const { connection, waiting } = this.#peer
+    if (!this.isWaiting) waiting.served()
     if (this.#held.length === 0 || !this.#owner.isCutOff() || connection.status?.phase !== 'ready') return
     const message = this.#message
     if (waiting.tell({ reason: 'no-quorum', missing: [], message }) || this.#hasWarned) return

@@ -417,6 +417,26 @@ describe('[X10] a lone page decides on fresh data', () => {
     expect(lists).toBeLessThan((doubles.world.now - from) / 2_000 + 2)
   })
 
+  it('the hint of each slow list ends with its wait, by a status that the app hears', async () => {
+    const { enter, doubles, network, done } = await planTrip()
+    const heard: string[] = []
+    const { room } = await enter('ann', { onWaiting: ({ reason }) => heard.push(reason) })
+    room.observeStatus().subscribe(({ status }) => heard.push(status))
+    room.addEventListener('statuschange', ({ detail }) => heard.push(`event: ${detail.status}`))
+    for (const [delay, expected] of [
+      [2_800, ['loading', 'ready', 'event: ready']],
+      [100, []],
+      [2_800, ['loading', 'ready', 'event: ready']],
+    ] as const) {
+      await network.advance(10_000)
+      heard.length = 0
+      const delays = [delay]
+      doubles.mailbox.delay = () => delays.pop() ?? 0
+      await done(room.counter('n').add(1))
+      expect(heard).toEqual(expected)
+    }
+  })
+
   it.each(['fails', 'stalls'])('a box that %s delays one decision, and no hold or release', async (how) => {
     const { enter, doubles, network, done, until } = await planTrip()
     const reasons: Waiting[] = []
@@ -435,7 +455,8 @@ describe('[X10] a lone page decides on fresh data', () => {
     expect(isAnswered).toBe(false)
     expect(await until(() => isAnswered)).toBeLessThan(4_000)
     await asked
-    if (how === 'stalls') expect(reasons.at(-1)).toMatchObject({ reason: 'loading', message: /mailbox/ })
+    if (how === 'stalls')
+      expect(reasons.at(-1)).toMatchObject({ reason: 'loading', message: expect.stringContaining('mailbox') })
     for (let i = 0; i < 5; i++) {
       await network.advance(4_000)
       const from = doubles.world.now

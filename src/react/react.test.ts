@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { installed } from '../client/join.js'
 import { createSecret, type JoinOptions, type Lock, type Room } from '../index.js'
 import { mailbox } from '../mailbox/index.js'
+import { doublesOf } from '../testing/doubles.js'
 import { createNetwork, type TestNetwork, type TestPage } from '../testing/index.js'
 import {
   RoomProvider,
@@ -257,6 +258,19 @@ describe('reading', () => {
     expect(await ticket).toBe(1)
     await view.until('ready none')
     expect(complaints.splice(0)).toEqual([expect.stringContaining('has trouble with its mailbox')])
+  })
+
+  it('[X10] useWaiting has the reason of a call that waits for a slow list, until its answer', async () => {
+    const options = { defaults: '2027-02', signaling: '/signal', mailbox: mailbox('/signal') } as const
+    const own = await page.join('r', { ...options, secret: await createSecret('r') })
+    const view = render(given(own, () => `${status()} ${useWaiting()?.reason ?? 'none'}`))
+    await network.advance(10_000)
+    const delays = [2_800]
+    doublesOf(network).mailbox.delay = () => delays.pop() ?? 0
+    const ticket = own.counter('tickets').add(1)
+    await view.until('ready loading')
+    await ticket
+    await view.until('ready none')
   })
 
   it('useStatus follows a partition', async () => {

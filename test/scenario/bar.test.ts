@@ -151,6 +151,17 @@ it('with a server, one line follows offline work and a waiting call, each time',
   await shows('Only on this device · The server does not answer, or this network blocks it')
 })
 
+it('with a server, the hint of a slow list ends with the wait', async () => {
+  const { open, network, doubles } = await planVisits()
+  const { room, shows } = await open('ann')
+  await network.advance(10_000)
+  const delays = [2_800]
+  doubles.mailbox.delay = () => delays.pop() ?? 0
+  void room.locks.request('microphone', () => {})
+  await shows('Saved · An action waits for a connection')
+  await shows('Saved')
+})
+
 it('with a server, "Saved" follows the answer to a conflict', async () => {
   const { open, network, done } = await planVisits()
   const ben = await open('ben')

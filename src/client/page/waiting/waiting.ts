@@ -115,6 +115,9 @@ export class WaitWatch {
   readonly #options: WaitWatchOptions
   /** Each listener, with what it has heard last. */
   readonly #listeners = new Map<(why: Waiting) => void, string>()
+  readonly #onServed = new Set<() => void>()
+  /** The listeners have heard why a call waits in a ready room. */
+  #isToldWhileReady = false
   #wait: WatchedWait | null = null
   #download: Pick<Waiting, 'progress'> = {}
   /** When the present worker began to run, ms of monotonic time. */
@@ -149,10 +152,23 @@ export class WaitWatch {
     return this.#why(this.#options.surroundings())
   }
 
-  /** Calls the listener with each new reason. Returns a function that ends this. */
-  listen(listener: (why: Waiting) => void): () => void {
+  /**
+   * Calls the listener with each new reason, and `onServed` at the end of a wait in a ready room, which changes no
+   * status. Returns a function that ends this.
+   */
+  listen(listener: (why: Waiting) => void, onServed = (): void => {}): () => void {
     this.#listeners.set(listener, '')
-    return () => this.#listeners.delete(listener)
+    this.#onServed.add(onServed)
+    return () => this.#listeners.delete(listener) && this.#onServed.delete(onServed)
+  }
+
+  /** No call waits for the mailbox or for signaling any more. */
+  served(): void {
+    if (!this.#isToldWhileReady) return
+    this.#isToldWhileReady = false
+    if (this.#wait) return
+    this.stop()
+    for (const tell of this.#onServed) tell()
   }
 
   /** A life of the peer begins. `expectsPeers`: it comes from a merge, so other peers are near. */
@@ -219,6 +235,7 @@ export class WaitWatch {
   /** Tells each listener that has not heard this last. Returns their number. */
   tell(why: Waiting): number {
     const text = JSON.stringify(why)
+    this.#isToldWhileReady = !this.#wait
     for (const [listener, told] of [...this.#listeners]) {
       if (told === text || !this.#listeners.has(listener)) continue
       this.#listeners.set(listener, text)
