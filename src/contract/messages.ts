@@ -259,6 +259,8 @@ export type Notice =
   | { readonly type: 'channel'; readonly notice: ChannelNotice }
   /** The browser has this note of an orderly end, or has it no longer (S11). Allowed before there is a host. */
   | { readonly type: 'note'; readonly note: string; readonly exists: boolean }
+  /** The peers of this browser that have had a mark of unsent work. `hasRest`: the page reads all other work from its box (X8). */
+  | { readonly type: 'marks'; readonly peerIds: readonly string[]; readonly hasRest: boolean }
 
 /** What the host tells the page. */
 export type HostEvent =

@@ -101,7 +101,7 @@ export class Host {
   }
 
   /** Handles a message of the page that gets no reply. */
-  notice(notice: Exclude<Notice, { type: 'note' }>): void {
+  notice(notice: Exclude<Notice, { type: 'note' | 'marks' }>): void {
     const { turns, shutdown, timing, options, replicas, pageSide } = this.#parts
     if (!options.late.value && needsLateCode(notice)) options.late.need(() => this.notice(notice))
     else if (notice.type === 'declare') {
@@ -117,7 +117,7 @@ export class Host {
     } else turns.run(() => this.#noticeInTurn(notice))
   }
 
-  #noticeInTurn(notice: Exclude<Notice, { type: 'declare' | 'channel' | 'note' }>): void {
+  #noticeInTurn(notice: Exclude<Notice, { type: 'declare' | 'channel' | 'note' | 'marks' }>): void {
     const { inbox, admission, leadership, context, pageSide } = this.#parts
     const { conditions, relay } = this.#parts.members
     const isShown = notice.type === 'condition' && notice.condition.visible && !conditions.isVisible

@@ -3,10 +3,15 @@ import { browserLocks } from '../shared/browser-locks.js'
 import { mailboxName } from '../shared/life.js'
 import { type Mark, type MarkStore, mailboxStore, markPrefix, trackedKey } from '../shared/unsent-marks.js'
 
+/** Ends the name of a page's second lock, by which it shows that it runs. */
+const awakeSuffix = ':awake'
+
 /** For a page that keeps no marks. All that its browser has stored then counts as unsent. */
 export const noMarks: MarkStore = {
   claim: () => '',
   release: () => {},
+  ask: async () => {},
+  takeAway: () => {},
   read: async () => ({ isTracked: false, marks: [] }),
   write: async () => {},
   watch: () => {},
@@ -30,17 +35,29 @@ export class BrowserMarks implements MarkStore {
     this.#name = mailboxName(room)
   }
 
-  claim(): string {
+  claim(onlost: () => void): string {
     const [key, channel, ended] = [
       markPrefix + crypto.randomUUID(),
       new BroadcastChannel(this.#name),
       new AbortController(),
     ]
-    const released = new Promise((resolve) => ended.signal.addEventListener('abort', resolve))
+    const showAwake = (): void => void this.#hold(key + awakeSuffix, showAwake)
     channel.onmessage = () => this.#listener()
-    browserLocks.request(this.#lockOf(key), () => released).catch(() => {})
     this.#claimed = { key, channel, ended }
+    void this.#hold(key, onlost)
+    showAwake()
     return key
+  }
+
+  /** A running page takes its second lock back at once. A page of 0.13.0 or earlier has none. */
+  async ask(key: string): Promise<void> {
+    const name = key + awakeSuffix
+    const isFree = await browserLocks.request(this.#lockOf(name), { ifAvailable: true }, Boolean).catch(() => true)
+    if (!isFree) await this.#hold(name, () => {})
+  }
+
+  takeAway(key: string): void {
+    browserLocks.request(this.#lockOf(key), { steal: true }, () => {}).catch(() => {})
   }
 
   release(): void {
@@ -90,6 +107,17 @@ export class BrowserMarks implements MarkStore {
 
   #lockOf(key: string): string {
     return `${this.#name}:${key}`
+  }
+
+  /** Takes that lock from any holder. Resolves at `release`, or after `onlost` if another page takes it. */
+  async #hold(name: string, onlost: () => void): Promise<void> {
+    const signal = this.#claimed?.ended.signal
+    if (!signal) return
+    const released = (): unknown =>
+      signal.aborted || new Promise((resolve) => signal.addEventListener('abort', resolve))
+    await browserLocks.request(this.#lockOf(name), { steal: true }, released).catch((error: Error) => {
+      if (error.name === 'AbortError' && !signal.aborted) onlost()
+    })
   }
 
   #awaitEnd(key: string): void {

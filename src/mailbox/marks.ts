@@ -1,14 +1,21 @@
 /** The mark of this page's unsent work, and what it knows of the marks of its browser's other pages (X8). */
 import type { EntryPeer } from '../client/entry-peer.js'
 import { StorageError } from '../client/errors.js'
+import { elapsedAtMost } from '../shared/instant.js'
 import { type Mark, type MarkStore, type StoredMarks, trackedKey } from '../shared/unsent-marks.js'
 
 /** A write that the disk has refused is tried again after this long, ms. A full disk does not recover sooner. */
 const writeAgainAfter = 5_000
+/** Another page has this long to show that it runs, ms. It needs a few, and its worker gets as long (L4). */
+const answersWithin = 2_500
+/** A timer that is so much late shows that this page has stood still itself, ms. The answer may wait behind it. */
+const lateBy = 250
 
 export class Marks {
   /** Why this page's mark is not on the disk. */
   error: StorageError | undefined
+  /** The peers of all marks of other pages that this page has read. */
+  readonly peerIds: Set<string> = new Set()
   readonly #peer: EntryPeer
   readonly #store: MarkStore
   readonly #changed: () => void
@@ -22,12 +29,14 @@ export class Marks {
   /** The last mark that this page has begun to write, as JSON. */
   #own: { readonly text: string; isStored: boolean; retryAt: number } | null = null
   #reads = 0
+  /** The keys of the marks whose pages were asked in the last `answersWithin`. */
+  readonly #asked = new Set<string>()
 
   constructor(peer: EntryPeer, store: MarkStore, changed: () => void) {
     this.#peer = peer
     this.#store = store
     this.#changed = changed
-    this.#key = store.claim()
+    this.#key = store.claim(this.#lost)
     store.watch(() => void this.read())
     void this.read()
   }
@@ -72,6 +81,30 @@ export class Marks {
       .then(this.#changed)
   }
 
+  /** iOS suspends a tab without an event, and that tab keeps its locks. So its mark has to be taken from it. */
+  askOthers(): void {
+    const { clock } = this.#peer.connection
+    for (const { key, isOrphan } of this.others) {
+      if (isOrphan || this.#asked.has(key)) continue
+      const since = clock.now()
+      let hasRun = false
+      this.#asked.add(key)
+      void this.#store.ask(key).then(() => {
+        hasRun = true
+      })
+      clock.after(answersWithin, () => {
+        this.#asked.delete(key)
+        if (!hasRun && elapsedAtMost(since, clock.now()) < answersWithin + lateBy) this.#store.takeAway(key)
+      })
+    }
+  }
+
+  /** This page has stood still, and another one may remove its mark. */
+  readonly #lost = (): void => {
+    this.renew(false)
+    this.#changed()
+  }
+
   /** The work of that mark is this page's own now, so the next `clear` removes it. */
   adopt(key: string): void {
     this.#adopted.add(key)
@@ -93,7 +126,7 @@ export class Marks {
   renew(isSuspended: boolean): void {
     if (this.#own && !isSuspended) this.adopt(this.#key)
     this.#store.release()
-    this.#key = this.#store.claim()
+    this.#key = this.#store.claim(this.#lost)
     this.#own = null
     if (isSuspended) this.#store.release()
   }
@@ -110,6 +143,7 @@ export class Marks {
     const stored = await this.#store.read().catch(() => this.#stored ?? { isTracked: false, marks: [] })
     if (read !== this.#reads) return
     this.#stored = stored
+    for (const { mark } of this.others) this.peerIds.add(mark.peerId)
     this.#changed()
   }
 }

@@ -69,6 +69,8 @@ export class Saving {
   #history: string | undefined
   /** Since when some work is only in this page's memory, ms of monotonic time. */
   #inMemorySince: number | undefined
+  /** What the present worker has heard of the marks. */
+  #toldMarks = ''
   #timer: Timer | undefined
 
   /** With `box`, the mailbox calls `look` after each change, and `worked` for each settled write. */
@@ -91,7 +93,12 @@ export class Saving {
     })
     connection.unsaved.onadd = this.look
     connection.unsaved.count.onChange(this.look)
-    connection.listen({ status: this.look, members: this.look, ended: this.look })
+    // A status may be the first one of a new worker.
+    const status = (): void => {
+      this.#toldMarks = ''
+      this.look()
+    }
+    connection.listen({ status, members: this.look, ended: this.look })
     documents.onedit = (document) => this.#edited(document)
     peer.unmerged.follow((list) => {
       this.#listed = list
@@ -131,6 +138,7 @@ export class Saving {
     const hasWork = isHolding || (server?.hasWork ?? true)
     this.#hasWorked ||= isHolding
     this.#keepMark(connection.ended ? null : server, hasWork, isWriting)
+    this.#tellMarks(Boolean(ofBox && !ofBox.obstacle))
     const [{ current }, next] = [this.status, this.#describe(server, isWriting, isWithholding, hasWork)]
     if (connection.ended) {
       this.#timer?.cancel()
@@ -142,6 +150,7 @@ export class Saving {
       (server && next.state === 'local' && !server.obstacle)
     )
       this.#lookLater()
+    if (!connection.ended && next.state !== 'local') this.marks.askOthers()
     if (next.state !== current.state || next.error?.message !== current.error?.message) this.status.set(next)
     if (connection.ended) this.status.end()
   }
@@ -187,6 +196,15 @@ export class Saving {
         history: this.#history,
         ...(isInMemory && { isInMemory }),
       })
+  }
+
+  /** The worker takes over the log of a tab that stands still only if that has unsent work (L4). */
+  #tellMarks(hasBox: boolean): void {
+    const { peerIds, isRead, hasUntracked } = this.marks
+    const hasRest = hasBox && isRead && !hasUntracked
+    const text = `${peerIds.size} ${hasRest}`
+    if (text !== this.#toldMarks) this.#peer.connection.notify({ type: 'marks', peerIds: [...peerIds], hasRest })
+    this.#toldMarks = text
   }
 
   #describe(server: Confirmation | null, isWriting: boolean, isWithholding: boolean, hasWork: boolean): SavingStatus {

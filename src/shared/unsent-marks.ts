@@ -20,15 +20,19 @@ export interface Mark {
 
 export interface StoredMarks {
   readonly isTracked: boolean
-  /** `isOrphan`: its page has ended, or is suspended. */
+  /** `isOrphan`: its page has ended, is suspended, or has stood still when it was asked. */
   readonly marks: readonly { readonly key: string; readonly mark: Mark; readonly isOrphan: boolean }[]
 }
 
 /** One page's access to the marks of its browser in one room. */
 export interface MarkStore {
-  /** Returns a new key. Its mark is an orphan after `release`, and after the page's end. */
-  claim(): string
+  /** Returns a new key. Its mark is an orphan after `release`, after the page's end, and when `onlost` is called. */
+  claim(onlost: () => void): string
   release(): void
+  /** Resolves once the page of that key has run, and at once if its release cannot be asked. Never rejects. */
+  ask(key: string): Promise<unknown>
+  /** Makes that mark an orphan. Its page hears of that when it runs again. */
+  takeAway(key: string): void
   read(): Promise<StoredMarks>
   /** Begins within the call, and resolves when all changes are on the disk. Null deletes a key. */
   write(changes: readonly (readonly [key: string, value: Mark | true | null])[]): Promise<void>

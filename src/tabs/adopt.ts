@@ -88,6 +88,8 @@ export function isQuorumGone(voters: readonly PeerId[], unreachable: readonly Pe
   return voters.filter((peerId) => unreachable.includes(peerId)).length * 2 >= voters.length
 }
 
+type Choice = (peerId: PeerId) => boolean | Promise<boolean>
+
 interface Dead {
   readonly peerId: PeerId
   readonly incarnation: Incarnation
@@ -156,9 +158,9 @@ export class Residents {
    * Carries on the logs of those tabs that stand still. Their pages live, and may believe that they
    * hold locks. So no death is reported, and other pages get these locks after their leases.
    */
-  async #takeOver(peerIds: readonly PeerId[], isSilent: (peerId: PeerId) => boolean): Promise<void> {
+  async #takeOver(peerIds: readonly PeerId[], isWanted: Choice): Promise<void> {
     const takeovers = peerIds.map(async (peerId) => {
-      const taken = await this.#takeIfStandingStill(peerId, isSilent)
+      const taken = await this.#takeIfStandingStill(peerId, isWanted)
       if (taken) await this.#startLater(taken)
     })
     // A takeover that lasts longer goes on. Its kept lock keeps later attempts off that identity.
@@ -187,14 +189,15 @@ export class Residents {
     else this.release(peerId)
   }
 
-  async #takeIfStandingStill(peerId: PeerId, isSilent: (peerId: PeerId) => boolean): Promise<Taken | null> {
+  async #takeIfStandingStill(peerId: PeerId, isWanted: Choice): Promise<Taken | null> {
     const { room, locks, identities, clock } = this.#options
-    if (this.#kept.has(peerId) || this.#unfit.has(peerId) || !isSilent(peerId)) return null
+    if (this.#kept.has(peerId) || this.#unfit.has(peerId)) return null
     const held = new LockSet(locks)
     try {
+      if (!(await isWanted(peerId))) return null
       // Another tab may carry on this log already, or ask the same question.
       if (!(await held.take(keptLockName(room, peerId)))) return null
-      if (!(await isStandingStill(locks, room, peerId, clock)) || !isSilent(peerId) || this.#closed) return null
+      if (!(await isStandingStill(locks, room, peerId, clock)) || !(await isWanted(peerId)) || this.#closed) return null
       await held.takeAway(identityLockName(room, peerId))
       // A database without a life was deleted, and its votes with it (F2).
       if (!(await identities.lastIncarnation(peerId)) || !(await this.#isListed(peerId))) return null
@@ -247,16 +250,27 @@ export class Residents {
   }
 
   /**
-   * Reopens the logs of closed tabs that `isWanted` chooses under their locks. Resolves with false,
-   * and does nothing, during another attempt.
+   * Reopens the logs of closed tabs that `isWanted` chooses under their locks, and takes over those among `marked`
+   * whose tabs stand still. Resolves with false, and does nothing, during another attempt.
    */
-  async reopen(peerIds: readonly PeerId[], isWanted: (peerId: PeerId) => Promise<boolean>): Promise<boolean> {
+  async reopen(peerIds: readonly PeerId[], isWanted: Choice, marked: readonly PeerId[]): Promise<boolean> {
     if (this.#busy) return false
     const known = peerIds.map((peerId) => ({ peerId }))
-    await this.#exclusively(() =>
-      this.#withDead(peerIds, known, async (dead) => ((await isWanted(dead.peerId)) ? this.#takeIn(dead) : 'done')),
-    )
+    await this.#exclusively(async () => {
+      const living = new Set(peerIds.filter((peerId) => marked.includes(peerId)))
+      await this.#withDead(peerIds, known, async (dead) => {
+        living.delete(dead.peerId)
+        return (await isWanted(dead.peerId)) ? this.#takeIn(dead) : 'done'
+      })
+      // iOS suspends a tab without an event, and its log may have the only copy of a write.
+      await this.#takeOver([...living], isWanted)
+    })
     return true
+  }
+
+  /** True if this tab has that log. */
+  has(peerId: PeerId): boolean {
+    return this.#kept.has(peerId)
   }
 
   #tell({ peerId, incarnation, hasPage }: Dead): 'done' {

@@ -1,7 +1,9 @@
 /**
  * Finds logs of closed tabs that belong to another history than this tab, and reopens them. They
  * may have writes that no other log has. As residents they meet this history, and merge (N4).
+ * The same holds for a tab that stands still with unsent work.
  */
+import type { Notice } from '../contract/messages.js'
 import { membersOf } from '../raft/configuration.js'
 import type { Clock } from '../shared/instant.js'
 import type { Lineage } from '../storage/storage.js'
@@ -13,21 +15,25 @@ const searchAfter = 2_000
 
 /** A new tab waits this long at most for the other logs of its browser, ms: a merge of a closed tab's log, and a reserve. */
 const mergedWithin = 6_000
+/** It waits this much longer for a marked log, ms. The takeover of a tab that stands still takes the first 6 s. */
+const markedWithin = 3_000
 /** Time between two looks meanwhile, ms: a fraction of a merge. */
 const mergeLookEvery = 200
 
+type Marks = Omit<Extract<Notice, { type: 'marks' }>, 'type'>
 type Own = Pick<OwnHost, 'isHeard'> & { readonly lineage: Lineage | null }
 
 export class StrayLogs {
   readonly #store: CleanupStore
-  readonly #residents: Pick<Residents, 'reopen'>
+  readonly #residents: Pick<Residents, 'reopen' | 'has'>
   readonly #clock: Clock
   #lineage: Lineage | null = null
   #searched: Lineage | null = null
   /** When the search for that history is due, ms of monotonic time. Null once it has begun. */
   #dueAt: number | null = null
+  #marks: Marks = { peerIds: [], hasRest: false }
 
-  constructor(store: CleanupStore, residents: Pick<Residents, 'reopen'>, clock: Clock) {
+  constructor(store: CleanupStore, residents: Pick<Residents, 'reopen' | 'has'>, clock: Clock) {
     this.#store = store
     this.#residents = residents
     this.#clock = clock
@@ -38,6 +44,14 @@ export class StrayLogs {
     return lineage === this.#searched
   }
 
+  /** Returns true if a further log has a mark, so that a search is due. */
+  noteMarks(marks: Marks): boolean {
+    const isNews = marks.peerIds.length > this.#marks.peerIds.length
+    this.#marks = marks
+    if (isNews) this.#lineage = this.#searched = null
+    return isNews
+  }
+
   /** Searches once for each history of this tab. */
   async look({ lineage, status }: Pick<OwnHost, 'status'> & { readonly lineage: Lineage | null }): Promise<void> {
     if (!lineage || status.leader === null) return
@@ -46,15 +60,17 @@ export class StrayLogs {
     this.#lineage = lineage
     if (this.#dueAt === null || now < this.#dueAt) return
     this.#dueAt = null
-    const members = membersOf(status.configuration)
+    const members = membersOf(status.configuration).filter((peerId) => !this.#marks.peerIds.includes(peerId))
     const others = (await this.#store.list()).map(({ peerId }) => peerId).filter((peerId) => !members.includes(peerId))
-    if (await this.#residents.reopen(others, (peerId) => this.#isStray(peerId, lineage))) this.#searched = lineage
+    const isStray = (peerId: string): Promise<boolean> => this.#isStray(peerId, lineage)
+    if (await this.#residents.reopen(others, isStray, this.#marks.peerIds)) this.#searched = lineage
     else this.#dueAt = now
   }
 
   /**
    * Resolves when no log of this browser, open or closed, is in another history than that host. Its page would else
-   * write over what its own browser has written there. Never rejects, and does not wait long for a frozen tab.
+   * write over what its own browser has written there. Never rejects. It does not wait for an open tab whose
+   * work the box has, and not long for any other.
    */
   merged(host: Own): Promise<void> {
     return new Promise((resolve) => {
@@ -63,13 +79,19 @@ export class StrayLogs {
         isOver = true
         resolve(timer.cancel())
       }
-      const timer = this.#clock.after(mergedWithin, end)
+      let timer = this.#clock.after(mergedWithin, () => {
+        timer = this.#clock.after(this.#marks.peerIds.length > 0 ? markedWithin : 0, end)
+      })
       const look = async (): Promise<unknown> => {
         const strays: string[] = []
         for (const { peerId } of await this.#store.list())
           if (!host.isHeard(peerId, mergedWithin) && (await this.#isStray(peerId, host.lineage))) strays.push(peerId)
         if (strays.length === 0 || isOver) return end()
-        await this.#residents.reopen(strays, async () => true)
+        const { peerIds, hasRest } = this.#marks
+        const isSilent = (peerId: string): boolean => !host.isHeard(peerId, mergedWithin)
+        const isAwaited = (peerId: string): boolean => peerIds.includes(peerId) || this.#residents.has(peerId)
+        if ((await this.#residents.reopen(strays, isSilent, peerIds)) && hasRest && !strays.some(isAwaited))
+          return end()
         return this.#clock.after(mergeLookEvery, () => look().catch(end))
       }
       look().catch(end)

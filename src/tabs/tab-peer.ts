@@ -170,6 +170,8 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
     if (notice.type === 'note') {
       this.#notes.changed(notice.note, notice.exists, !this.#host)
       this.#reviewNotes()
+    } else if (notice.type === 'marks') {
+      if (this.#strays?.noteMarks(notice)) this.#lookSoon()
     } else this.#host?.notice(notice)
   }
 

@@ -89,3 +89,41 @@ test("[X8] marks and a logout use the browser's locks after the app has replaced
   await leave(ann)
   expect(await logOut(ann)).toEqual([false, 'deleted'])
 })
+
+test('[X8] a page shows by a lock that it runs, and hears when another tab has taken its mark', async ({ meet }) => {
+  const meadow = await meet('one browser')
+  const [{ page: first }, { page: second }] = [await meadow.open(), await meadow.open()]
+  for (const page of [first, second]) await page.addScriptTag({ type: 'module', url: '/test/browser/pages/unsent.ts' })
+  const key = await first.evaluate(async () => {
+    const { unsent } = window
+    let key = ''
+    unsent.lost = new Promise((resolve) => {
+      key = unsent.marks.claim(resolve)
+    })
+    await unsent.marks.write([[key, { documents: [], peerId: 'first', history: undefined }]])
+    return key
+  })
+  const isOrphan = () => second.evaluate(async () => (await window.unsent.marks.read()).marks[0]?.isOrphan)
+  await second.evaluate(() => window.unsent.marks.claim(() => {}))
+  for (const asked of [key, key, 'unsent:of an earlier release'])
+    await second.evaluate((key) => window.unsent.marks.ask(key), asked)
+  expect(await isOrphan()).toBe(false)
+
+  // The debugger stops the page without an event.
+  const session = await first.context().newCDPSession(first)
+  await session.send('Debugger.enable')
+  const paused = new Promise((resolve) => session.once('Debugger.paused', resolve))
+  await first.evaluate(() => void setTimeout('debugger'))
+  await paused
+  const hasAnswered = await second.evaluate(async (key) => {
+    const { marks } = window.unsent
+    const answer = marks.ask(key).then(() => true)
+    const hasAnswered = await Promise.race([answer, new Promise((resolve) => setTimeout(resolve, 300, false))])
+    marks.takeAway(key)
+    return hasAnswered
+  }, key)
+  expect(hasAnswered).toBe(false)
+  await expect.poll(isOrphan).toBe(true)
+  await session.send('Debugger.resume')
+  await first.evaluate(() => window.unsent.lost)
+})

@@ -14,7 +14,7 @@ describe.each(['0.13.0'])('a browser of %s has', (release) => {
     await until(() => saving.current.state === 'local')
 
     const otherTab = browser.marks.of(thread)
-    const key = otherTab.claim()
+    const key = otherTab.claim(() => {})
     void otherTab.write([[key, mark]])
     await network.advance(5_000)
     expect(saving.current.state).toBe('saving')

@@ -243,6 +243,7 @@ export class PageSide {
           | 'declare'
           | 'channel'
           | 'note'
+          | 'marks'
       }
     >,
   ): void {

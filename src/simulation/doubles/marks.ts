@@ -7,7 +7,8 @@ const transactionTakes = 0
 
 export class SimMarks {
   readonly stored: Map<string, Mark | true> = new Map()
-  readonly #living = new Set<string>()
+  /** By key, the thread of the page that holds its lock, and what that page calls at the loss. */
+  readonly #living = new Map<string, { readonly thread: Thread; readonly onlost: () => void }>()
   readonly #watchers = new Map<MarkStore, () => void>()
   #keys = 0
 
@@ -20,12 +21,23 @@ export class SimMarks {
       for (const [other, tell] of this.#watchers) if (other !== store) tell()
     }
     const store: MarkStore = {
-      claim: () => {
+      claim: (onlost) => {
         key = markPrefix + ++this.#keys
-        this.#living.add(key)
+        this.#living.set(key, { thread, onlost })
         return key
       },
       release: () => void (this.#living.delete(key) && this.stored.has(key) && tellOthers()),
+      ask: (asked) =>
+        new Promise<void>((resolve) => {
+          const owner = this.#living.get(asked)?.thread ?? thread
+          owner.post(1, 'mark asked', () => thread.post(1, 'mark answered', resolve))
+        }),
+      takeAway: (taken) => {
+        const owner = this.#living.get(taken)
+        if (!this.#living.delete(taken)) return
+        owner?.thread.post(1, 'mark lost', () => owner.onlost())
+        for (const tell of this.#watchers.values()) tell()
+      },
       read: () =>
         later(() => ({
           isTracked: this.stored.has(trackedKey),

@@ -1,6 +1,7 @@
 /** Visits of a room whose mailbox is in the page's memory, and a logout. */
 import { forget, join, type Room } from '../../../src/index.js'
 import { hasUnsentWork, mailbox, observeSaving } from '../../../src/mailbox/index.js'
+import { BrowserMarks } from '../../../src/mailbox/mark-store.js'
 import { replicate } from '../../../src/reducer/index.js'
 import type { Copies } from './released-mailbox.js'
 
@@ -17,6 +18,9 @@ const rules = { initial: 0, reduce: (sum: number, more: number) => sum + more }
 const unsent = {
   room: undefined as unknown as Room,
   copies: {} as Copies,
+  marks: new BrowserMarks('marks'),
+  /** Resolves when another tab has taken this page's mark. */
+  lost: Promise.resolve(),
   async enter({ signaling, secret, copies, isRefused }: Trip) {
     const storage = mailbox({
       list: async () => Object.keys(copies),
