@@ -24,7 +24,7 @@ export interface SavingStatus {
    * - `loading`: the page has not read the box yet.
    * - `saving`: a change is only in memory, or on its way to the box or to a keeper.
    * - `local`: all is on this browser's disk, and no server confirms it. That includes an entry of `room.unmerged`.
-   * - `saved`: the box leads with all of it, or a keeper has acknowledged it.
+   * - `saved`: the server has all of it, and the next visit gets it.
    */
   readonly state: 'loading' | 'saving' | 'local' | 'saved'
   /**

@@ -15,8 +15,9 @@
  * The last two need no mark, since the disk itself shows them. The conflicts of a variable and the dropped actions in a
  * game are part of the room, so they are saved with it.
  *
- * One kind of work does not keep a page from `saved`: a page that has opened a game ignores the stored actions that none
- * of its games has taken. They may be of a name, a version or a user that the app never opens again.
+ * Two kinds of work do not keep a page from `saved`. A page that has opened a game ignores the stored actions that none
+ * of its games has taken, which may be of a name, a version or a user that the app never opens again. And the `draft`
+ * of `editKey` is in no place, unless `useEdit` lists it.
  */
 import { isCopyId } from './reducer-copy.js'
 
