@@ -5,13 +5,15 @@ import { type Mark, type MarkStore, mailboxStore, markPrefix, trackedKey } from 
 
 /** Ends the name of a page's second lock, by which it shows that it runs. */
 const awakeSuffix = ':awake'
+/** Begins the key of a page that has that lock. Pages of 0.13.0 and earlier have none, so their silence proves nothing. */
+const askablePrefix = `${markPrefix}askable:`
 
 /** For a page that keeps no marks. All that its browser has stored then counts as unsent. */
 export const noMarks: MarkStore = {
   claim: () => '',
   release: () => {},
-  ask: async () => {},
-  takeAway: () => {},
+  ask: () => {},
+  takeIfSilent: () => {},
   read: async () => ({ isTracked: false, marks: [] }),
   write: async () => {},
   watch: () => {},
@@ -37,27 +39,28 @@ export class BrowserMarks implements MarkStore {
 
   claim(onlost: () => void): string {
     const [key, channel, ended] = [
-      markPrefix + crypto.randomUUID(),
+      askablePrefix + crypto.randomUUID(),
       new BroadcastChannel(this.#name),
       new AbortController(),
     ]
-    const showAwake = (): void => void this.#hold(key + awakeSuffix, showAwake)
+    const showAwake = (): void => this.#hold(key + awakeSuffix, ended.signal, showAwake)
     channel.onmessage = () => this.#listener()
     this.#claimed = { key, channel, ended }
-    void this.#hold(key, onlost)
+    this.#hold(key, ended.signal, onlost)
     showAwake()
     return key
   }
 
-  /** A running page takes its second lock back at once. A page of 0.13.0 or earlier has none. */
-  async ask(key: string): Promise<void> {
-    const name = key + awakeSuffix
-    const isFree = await browserLocks.request(this.#lockOf(name), { ifAvailable: true }, Boolean).catch(() => true)
-    if (!isFree) await this.#hold(name, () => {})
+  /** Frees the second lock of that page, which takes it back at once if it runs. */
+  ask(key: string): void {
+    this.#free(key + awakeSuffix)
   }
 
-  takeAway(key: string): void {
-    browserLocks.request(this.#lockOf(key), { steal: true }, () => {}).catch(() => {})
+  takeIfSilent(key: string): void {
+    if (!key.startsWith(askablePrefix)) return
+    browserLocks
+      .request(this.#lockOf(key + awakeSuffix), { ifAvailable: true }, (isFree) => isFree && this.#free(key))
+      .catch(() => {})
   }
 
   release(): void {
@@ -109,15 +112,16 @@ export class BrowserMarks implements MarkStore {
     return `${this.#name}:${key}`
   }
 
-  /** Takes that lock from any holder. Resolves at `release`, or after `onlost` if another page takes it. */
-  async #hold(name: string, onlost: () => void): Promise<void> {
-    const signal = this.#claimed?.ended.signal
-    if (!signal) return
-    const released = (): unknown =>
-      signal.aborted || new Promise((resolve) => signal.addEventListener('abort', resolve))
-    await browserLocks.request(this.#lockOf(name), { steal: true }, released).catch((error: Error) => {
-      if (error.name === 'AbortError' && !signal.aborted) onlost()
+  /** Holds that lock until `ended` aborts. Calls `onlost` if another page takes it. */
+  #hold(name: string, ended: AbortSignal, onlost: () => void): void {
+    const released = (): unknown => ended.aborted || new Promise((resolve) => ended.addEventListener('abort', resolve))
+    browserLocks.request(this.#lockOf(name), released).catch((error: Error) => {
+      if (error.name === 'AbortError' && !ended.aborted) onlost()
     })
+  }
+
+  #free(name: string): void {
+    browserLocks.request(this.#lockOf(name), { steal: true }, () => {}).catch(() => {})
   }
 
   #awaitEnd(key: string): void {

@@ -87,14 +87,11 @@ export class Marks {
     for (const { key, isOrphan } of this.others) {
       if (isOrphan || this.#asked.has(key)) continue
       const since = clock.now()
-      let hasRun = false
       this.#asked.add(key)
-      void this.#store.ask(key).then(() => {
-        hasRun = true
-      })
+      this.#store.ask(key)
       clock.after(answersWithin, () => {
         this.#asked.delete(key)
-        if (!hasRun && elapsedAtMost(since, clock.now()) < answersWithin + lateBy) this.#store.takeAway(key)
+        if (elapsedAtMost(since, clock.now()) < answersWithin + lateBy) this.#store.takeIfSilent(key)
       })
     }
   }

@@ -29,10 +29,10 @@ export interface MarkStore {
   /** Returns a new key. Its mark is an orphan after `release`, after the page's end, and when `onlost` is called. */
   claim(onlost: () => void): string
   release(): void
-  /** Resolves once the page of that key has run, and at once if its release cannot be asked. Never rejects. */
-  ask(key: string): Promise<unknown>
-  /** Makes that mark an orphan. Its page hears of that when it runs again. */
-  takeAway(key: string): void
+  /** Asks the page of that mark to show that it runs. */
+  ask(key: string): void
+  /** Makes that mark an orphan, unless its page has run since it was asked. The page hears of that when it runs again. */
+  takeIfSilent(key: string): void
   read(): Promise<StoredMarks>
   /** Begins within the call, and resolves when all changes are on the disk. Null deletes a key. */
   write(changes: readonly (readonly [key: string, value: Mark | true | null])[]): Promise<void>

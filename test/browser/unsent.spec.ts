@@ -104,9 +104,14 @@ test('[X8] a page shows by a lock that it runs, and hears when another tab has t
     return key
   })
   const isOrphan = () => second.evaluate(async () => (await window.unsent.marks.read()).marks[0]?.isOrphan)
-  await second.evaluate(() => window.unsent.marks.claim(() => {}))
-  for (const asked of [key, key, 'unsent:of an earlier release'])
-    await second.evaluate((key) => window.unsent.marks.ask(key), asked)
+  const isAwake = () =>
+    second.evaluate(async () => (await navigator.locks.query()).held?.some(({ name }) => name?.endsWith(':awake')))
+  const call = (name: 'ask' | 'takeIfSilent') =>
+    second.evaluate(({ name, key }) => window.unsent.marks[name](key), { name, key })
+  await call('ask')
+  await first.evaluate(() => navigator.locks.query())
+  await expect.poll(isAwake).toBe(true)
+  await call('takeIfSilent')
   expect(await isOrphan()).toBe(false)
 
   // The debugger stops the page without an event.
@@ -115,14 +120,9 @@ test('[X8] a page shows by a lock that it runs, and hears when another tab has t
   const paused = new Promise((resolve) => session.once('Debugger.paused', resolve))
   await first.evaluate(() => void setTimeout('debugger'))
   await paused
-  const hasAnswered = await second.evaluate(async (key) => {
-    const { marks } = window.unsent
-    const answer = marks.ask(key).then(() => true)
-    const hasAnswered = await Promise.race([answer, new Promise((resolve) => setTimeout(resolve, 300, false))])
-    marks.takeAway(key)
-    return hasAnswered
-  }, key)
-  expect(hasAnswered).toBe(false)
+  await call('ask')
+  await expect.poll(isAwake).toBe(false)
+  await call('takeIfSilent')
   await expect.poll(isOrphan).toBe(true)
   await session.send('Debugger.resume')
   await first.evaluate(() => window.unsent.lost)

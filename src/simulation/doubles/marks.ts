@@ -9,6 +9,8 @@ export class SimMarks {
   readonly stored: Map<string, Mark | true> = new Map()
   /** By key, the thread of the page that holds its lock, and what that page calls at the loss. */
   readonly #living = new Map<string, { readonly thread: Thread; readonly onlost: () => void }>()
+  /** The keys whose pages have not run since they were asked. */
+  readonly #silent = new Set<string>()
   readonly #watchers = new Map<MarkStore, () => void>()
   #keys = 0
 
@@ -27,14 +29,13 @@ export class SimMarks {
         return key
       },
       release: () => void (this.#living.delete(key) && this.stored.has(key) && tellOthers()),
-      ask: (asked) =>
-        new Promise<void>((resolve) => {
-          const owner = this.#living.get(asked)?.thread ?? thread
-          owner.post(1, 'mark asked', () => thread.post(1, 'mark answered', resolve))
-        }),
-      takeAway: (taken) => {
+      ask: (asked) => {
+        this.#silent.add(asked)
+        this.#living.get(asked)?.thread.post(1, 'mark asked', () => void this.#silent.delete(asked))
+      },
+      takeIfSilent: (taken) => {
         const owner = this.#living.get(taken)
-        if (!this.#living.delete(taken)) return
+        if (!this.#silent.has(taken) || !this.#living.delete(taken)) return
         owner?.thread.post(1, 'mark lost', () => owner.onlost())
         for (const tell of this.#watchers.values()) tell()
       },
