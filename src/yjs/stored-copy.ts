@@ -246,7 +246,7 @@ export class StoredCopy {
     database.addEventListener('abort', aborted, { capture: true })
     // Runs after the transaction that loads the document.
     database.transaction(updatesStore).objectStore(updatesStore).count().onsuccess = () => {
-      if (!this.origin.synced) this.#stop(new StorageFault('failed', 'its stored copy could not be loaded'))
+      if (!persistence.synced) this.#stop(new StorageFault('failed', 'its stored copy could not be loaded'))
     }
   }
 
