@@ -302,10 +302,13 @@ export class RoomBarrier<S, V> implements Barrier<S, V> {
       endsAt:
         record && record.endsAt !== null ? connection.leaseClock.localTimeOf(record.endsAt, record.clusterTime) : null,
     })
-    return observePart(this.#scope, 'barrier', this.name, show, (record) => {
+    const follow = (record?: BarrierRecord | null): void => {
       if (record === undefined) this.#shown.delete(this.name)
       else this.#shown.set(this.name, openRound(record))
-    })
+    }
+    const hasPassed = (record: BarrierRecord | null): boolean =>
+      openRound(record).phase > (this.#shown.get(this.name)?.phase ?? Infinity)
+    return observePart(this.#scope, 'barrier', this.name, show, follow, hasPassed)
   }
 
   /** The open round of each barrier of which this handle has a loaded view. */

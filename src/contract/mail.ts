@@ -45,8 +45,13 @@ export type MailCall =
   | { readonly type: 'mail.checked'; readonly consistency: 'local'; readonly hasCopy: boolean }
   /** `ids`: the taken letters that are ahead of the page's own copy. */
   | { readonly type: 'mail.leads'; readonly consistency: 'local'; readonly ids: readonly string[] }
-  /** The page has a witness, and this is its state (X9, X10). */
-  | { readonly type: 'mail.witness'; readonly consistency: 'local'; readonly state: 'sure' | 'cut-off' | 'returning' }
+  /** The page has a witness, and this is its state (X9, X10). `decides`: the app has called `recover()` in its draft. */
+  | {
+      readonly type: 'mail.witness'
+      readonly consistency: 'local'
+      readonly state: 'sure' | 'cut-off' | 'returning'
+      readonly decides?: boolean
+    }
   | { readonly type: 'mail.follow'; readonly consistency: 'local'; readonly mayFork: boolean }
   | { readonly type: 'mail.mark'; readonly consistency: 'local' }
   | { readonly type: 'mail.write'; readonly consistency: 'local'; readonly marks: readonly MailMark[] }

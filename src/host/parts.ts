@@ -490,7 +490,9 @@ export class HostParts {
         return parts.turns.now
       },
       get clusterTime() {
-        return Math.max(parts.clusterClock.at(parts.turns.now), parts.log.raft.lastTime)
+        const { lastTime } = parts.log.raft
+        if (this.mail?.stopsTime) parts.clusterClock.stored(lastTime, parts.turns.now)
+        return Math.max(parts.clusterClock.at(parts.turns.now), lastTime)
       },
       get isCalm() {
         return parts.timing.idle.isCalm

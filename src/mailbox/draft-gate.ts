@@ -23,6 +23,8 @@ export interface GateOwner {
   lacksBox(): boolean
   /** A decision is about to go out. Calls `show` if the page has to list its box first. */
   check(): void
+  /** The app has called `recover()` in a draft. Calls `show`. */
+  lifted(): void
 }
 
 interface Held {
@@ -35,14 +37,14 @@ interface Held {
 type AnyCommand = Parameters<Gate['refuse']>[0]
 
 export class DraftGate implements Gate {
+  /** The app has called `recover()` in this draft. */
+  isLifted = false
   readonly #peer: PagePeer
   readonly #owner: GateOwner
   readonly #revisions: EndedRevisions
   #state: GateState = 'open'
   /** The page lists its box. Decisions wait, and all calls behind them, so that they keep their order. */
   #isChecking = false
-  /** The app has called `recover()` in this draft. */
-  #isLifted = false
   /** The decisions among the writes that a host has, and has not answered. */
   #deciding = 0
   #held: Held[] = []
@@ -66,7 +68,7 @@ export class DraftGate implements Gate {
 
   /** True while a read of the app waits for a majority, and after its `recover()`. */
   get wantsDraft(): boolean {
-    return this.#reads > 0 || this.#isLifted
+    return this.#reads > 0 || this.isLifted
   }
 
   /** True while a merge would end a hold, or leave the outcome of a decision unknown, and the lease of that still runs. */
@@ -78,7 +80,7 @@ export class DraftGate implements Gate {
       // A request for a hold goes to the next host by itself.
       return 'lease' in sent ? isHolding && runs(sent.lease) : runs()
     }
-    return !this.#isLifted && ((this.#deciding > 0 && runs()) || connection.requests.some(isAtStake))
+    return !this.isLifted && ((this.#deciding > 0 && runs()) || connection.requests.some(isAtStake))
   }
 
   /** True while a call waits here. */
@@ -96,8 +98,8 @@ export class DraftGate implements Gate {
   }
 
   show(wanted: GateState, isChecking = false): void {
-    this.#isLifted &&= wanted === 'draft'
-    const [before, state] = [this.#state, this.#isLifted ? 'open' : wanted]
+    this.isLifted &&= wanted === 'draft'
+    const [before, state] = [this.#state, this.isLifted ? 'open' : wanted]
     const hasChanged = state !== before || isChecking !== this.#isChecking
     this.#state = state
     this.#isChecking = isChecking
@@ -193,8 +195,8 @@ export class DraftGate implements Gate {
   /** The host refuses if the page is in its draft already, or is just forking it. */
   #recover<T>(post: () => Promise<T>): Promise<T> {
     if (!this.#owner.isCutOff() || !this.#peer.goingOn.hasRoom) return post()
-    this.#isLifted = true
-    this.#owner.look()
+    this.isLifted = true
+    this.#owner.lifted()
     return post().catch(() => this.roundTrip().then(() => null as T))
   }
 

@@ -80,6 +80,10 @@ export class Witness {
       isCutOff: () => this.#state === 'cut-off',
       lacksBox: () => start.keepsTries,
       check: () => this.#checkBox(),
+      lifted: () => {
+        this.#enter('cut-off')
+        this.look()
+      },
     })
     const lookInDoubt = (): unknown => this.isCutOff && this.look()
     peer.connection.listen({ status: this.look, members: this.look, ended: this.look, clocks: lookInDoubt })
@@ -235,7 +239,9 @@ export class Witness {
       this.#start.answered()
     }
     // The call fails only if the room has ended.
-    connection.call({ type: 'mail.witness', consistency: 'local', state }).then(begun, ignore)
+    connection
+      .call({ type: 'mail.witness', consistency: 'local', state, decides: this.#gate.isLifted })
+      .then(begun, ignore)
   }
 
   /** Only a round trip shows that the others are still there. */

@@ -2,7 +2,9 @@
 import { barrier } from '../../machine/barrier/barrier.js'
 import type { CarriedRound } from '../../machine/barrier/commands.js'
 import { callsIn, recordOf } from '../../machine/barrier/lasting.js'
-import { verdictSoFar } from '../../machine/barrier/phase.js'
+import { arrivalsNeeded, verdictSoFar } from '../../machine/barrier/phase.js'
+import { awaited, partiesIn } from '../../machine/barrier/seats.js'
+import type { SessionId } from '../../machine/command.js'
 import type { MachineState } from '../../machine/machine.js'
 import { isSameRound, openRound } from '../../shared/round.js'
 
@@ -30,4 +32,20 @@ export function isNews({ name, round }: CarriedRound, room: MachineState): boole
 /** Whether a carry of `one` would change a lasting barrier of `room`. */
 export function hasNews(one: MachineState, room: MachineState): boolean {
   return roundsOf(one).some((round) => isNews(round, room))
+}
+
+/** The command without its verdict if the room waits for a party that the other history has not waited for. */
+export function fitRound(command: CarriedRound, room: MachineState): CarriedRound {
+  const its = barrier.in(room).get(command.name)
+  const { seed: _, ...round } = command.round
+  const lacksParty = its?.share === null && awaited(its).some(({ user = '' }) => !round.arrived.includes(user))
+  return lacksParty ? { ...command, round } : command
+}
+
+/** Whether a phase waits for that session, and could pass without it. The page's own arrival may still be under way. */
+export function holdsUpPhase(machine: MachineState, id: SessionId): boolean {
+  return [...barrier.in(machine).values()].some(
+    (one) =>
+      partiesIn(one, 'arrived').length + 1 >= arrivalsNeeded(one) && awaited(one).some(({ session }) => session === id),
+  )
 }

@@ -150,12 +150,12 @@ export class SessionLeases {
    * smaller elapsed time counts (C2).
    */
   tick(): void {
-    const { raft, machine, now, onlyKeepers } = this.#context
+    const { raft, machine, now, onlyKeepers, mail } = this.#context
     if (!raft.committedInTerm) return
     const expiries: { session: SessionId; instruction: Uint8Array }[] = []
     this.#isAnyEnding = false
     for (const [session, { peerId }] of machine.sessions) {
-      if (this.#isEnding(session)) continue
+      if (this.#isEnding(session) || mail?.awaits(machine, session)) continue
       const unheard = elapsedAtLeast(this.#since(session), now)
       const silence = Math.floor(onlyKeepers?.countedSilence(peerId, unheard) ?? unheard)
       if (silence >= endingWithin && pendingExpiry(machine, session, silence + endingWithin)) this.#isAnyEnding = true

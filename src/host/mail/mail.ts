@@ -5,7 +5,9 @@
 import type { MailAnswers, MailCall } from '../../contract/mail.js'
 import type { Tie, UnmergedRecord } from '../../contract/merges.js'
 import type { Reply } from '../../contract/messages.js'
+import { barrier } from '../../machine/barrier/barrier.js'
 import { lastingSince } from '../../machine/barrier/limits.js'
+import type { SessionId } from '../../machine/command.js'
 import { decodeInstruction, encodeInstruction } from '../../machine/instruction.js'
 import { decodeMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
 import { isHolding } from '../../machine/session/view.js'
@@ -28,7 +30,7 @@ import { Judge } from '../carry/judge.js'
 import { newest } from '../carry/listing.js'
 import { endedStoreOf, withRounds } from '../carry/taken-along.js'
 import { tiesToKeep } from '../carry/ties.js'
-import { hasNews } from '../carry/votes.js'
+import { hasNews, holdsUpPhase } from '../carry/votes.js'
 import { partsAt } from '../history/compare.js'
 import { raisedTerm } from '../history/raised-base.js'
 import { forkState } from '../history/saved-fork.js'
@@ -90,6 +92,8 @@ export class Mail {
   witness: Extract<MailCall, { type: 'mail.witness' }>['state'] | undefined
   /** With a witness, a longer sleep begins a visit, and a longer silence ends the quorum, ms. */
   silenceMax: number | undefined
+  /** X10: this history may be a draft, and the app has not called `recover()` in it. */
+  #isDraft = false
   readonly #parts: HostParts
   /** By id, the machine of each taken letter. Null once the room covers it, which it then does for this whole life. */
   readonly #taken = new Map<string, MachineState | null>()
@@ -138,16 +142,26 @@ export class Mail {
     return this.meeting.isChecked(stranger) && !this.#superior
   }
 
+  /** A time-out would pass or break a phase, so the time of a draft stands still while one runs (X10). */
+  get stopsTime(): unknown {
+    return this.#isDraft && barrier.primitive.nextDeadline?.(this.#parts.machine)
+  }
+
+  /** A draft hears no other browser, so it cannot tell that a party has gone. It keeps those that hold up a phase (X10). */
+  awaits(machine: MachineState, session: SessionId): boolean {
+    return this.#isDraft && holdsUpPhase(machine, session)
+  }
+
   /** X9: whether a fork of that machine leaves this session to its lease. Its page may still read `held`. */
   spares(machine: MachineState, { id, peerId, browserId }: Session): unknown {
     const isShown = this.#shown.includes(peerId) && browserId !== this.#parts.context.self.browserId
-    return this.witness && isShown && isHolding(machine, id)
+    return this.awaits(machine, id) || (this.witness && isShown && isHolding(machine, id))
   }
 
   answer(call: MailCall): MailAnswers[MailCall['type']] {
     if (call.type === 'mail.take') return this.#take(call)
     if (call.type === 'mail.follow') return this.#follow(call.mayFork)
-    if (call.type === 'mail.witness') return this.#hear(call.state)
+    if (call.type === 'mail.witness') return this.#hear(call)
     if (call.type === 'mail.leads') return this.meeting.isOpen ? null : call.ids.every((id) => this.#isOwn(id))
     if (call.type !== 'mail.checked') return this.#describe(call)
     this.meeting.endCheck(call.hasCopy)
@@ -198,10 +212,11 @@ export class Mail {
       )
   }
 
-  #hear(state: Mail['witness']): boolean {
+  #hear({ state, decides }: Extract<MailCall, { type: 'mail.witness' }>): boolean {
     const { lookout, raft, peers, self } = this.#parts.context
     const wasLooking = lookout?.isLooking
     this.witness = state
+    this.#isDraft = state !== 'sure' && !decides
     this.silenceMax = goneOnAfter
     // No page of another browser can be found now, and the core would miss its quorum only seconds later.
     if (state === 'cut-off' && wasLooking) lookout.end()
