@@ -215,9 +215,9 @@ export const layers: readonly Layer[] = [
     name: 'mailbox',
     files: ['mailbox/**'],
     may: [
-      ...['waiting/rules', 'connection/calls'].map((name) => `client/page/${name}.ts`),
+      ...['waiting/rules', 'connection/calls', 'connection/predictions'].map((name) => `client/page/${name}.ts`),
       ...['arguments', 'errors', 'observable', 'page/waiting/waiting'].map((name) => `client/${name}.ts`),
-      ...['local-name', 'platform', 'secret'].map((name) => `client/${name}.ts`),
+      ...['local-name', 'platform', 'secret', 'unchanged'].map((name) => `client/${name}.ts`),
       ...[entryPeer, ...pageSignaling, 'shared/**', 'bridge/chunk.ts'],
     ],
     mayTypes: ['client/**', 'contract/**', 'replica/batch.ts'],

@@ -52,7 +52,7 @@ export function castVote(
         },
       },
     )
-    uncount = scope.connection.unsaved.add({ scope, hasSteps: true })
+    uncount = scope.connection.unsaved.add({ scope, hasSteps: true, command, vote: request })
     const left = (): void => {
       reject(withUnknownOutcome(new RoomLeftError()))
       if (!uncount) stopWaiting()

@@ -1,4 +1,5 @@
 /** What a page with a mailbox asks of its host (X2 to X4). A letter is the host's part of a copy: machine and variables. */
+import type { WaitingWork } from './waiting-work.js'
 
 /** How far a peer has come. A letter that reaches the mark has all that this peer's page had settled by then. */
 export interface MailMark {
@@ -52,6 +53,8 @@ export type MailCall =
       readonly state: 'sure' | 'cut-off' | 'returning'
       readonly decides?: boolean
     }
+  /** The page of that work has ended (X10). The answer comes when its writes are among the browser's ended stores. */
+  | { readonly type: 'mail.adopt'; readonly consistency: 'local'; readonly work: WaitingWork }
   | { readonly type: 'mail.follow'; readonly consistency: 'local'; readonly mayFork: boolean }
   | { readonly type: 'mail.mark'; readonly consistency: 'local' }
   | { readonly type: 'mail.write'; readonly consistency: 'local'; readonly marks: readonly MailMark[] }
@@ -61,6 +64,7 @@ export interface MailAnswers {
   /** The ids of the letters that this release cannot read. */
   'mail.take': readonly string[]
   'mail.checked': null
+  'mail.adopt': null
   /** True if the host has begun a look, which the page's next status shows. */
   'mail.witness': boolean
   /** True if this peer's history has written all those letters. Null while it may be about to end in a merge. */

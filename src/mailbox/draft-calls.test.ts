@@ -55,17 +55,15 @@ describe('[X10] in a draft, only the key of a decision waits', () => {
     expect(await ann.store()).toEqual({ city: 'Porto', seat: 11, other: 2 })
   })
 
-  it('the console names a write that waits behind a comparison, once', async () => {
-    const { ann, network, warnings } = await offline()
+  it('a write that waits behind a comparison is saving, and outlasts its tab', async () => {
+    const { ann, network, enter } = await offline()
     const { store } = ann.room
-    const named = () => warnings.filter((text) => text.includes('"title"'))
     void store.compareAndSet('title', { revision: 0 }, 'Untitled').catch(() => {})
-    await ann.set('other', 1)
-    expect(named()).toEqual([])
     for (const text of ['L', 'Li']) void store.set('title', text).catch(() => {})
-    await network.advance(100)
-    expect(named()).toEqual([expect.stringContaining('only in memory')])
+    await network.advance(1_000)
     expect(observeSaving(ann.room).current.state).toBe('saving')
+    await ann.crash()
+    expect(await (await enter('ann')).store()).toMatchObject({ title: 'Li' })
   })
 })
 

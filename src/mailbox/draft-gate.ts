@@ -52,7 +52,6 @@ export class DraftGate implements Gate {
   #host = 0
   #reads = 0
   #hasWarned = false
-  #hasNamedWrite = false
   readonly #roundTrip = { type: 'view', primitive: 'store', name: '-', consistency: 'linearizable' } as const
 
   constructor(peer: PagePeer, owner: GateOwner) {
@@ -123,7 +122,6 @@ export class DraftGate implements Gate {
     const isDecision = !mustWait && !this.#isDrafted(command) && !isTick(command)
     if (isDecision) this.#owner.check()
     if (!mustWait && !(this.#isChecking && (isDecision || this.isWaiting))) return false
-    if (this.#isDrafted(command)) this.#nameWrite(keysOf(command))
     this.#hold(namesOf(command), retry, isWrite)
     return true
   }
@@ -226,13 +224,6 @@ export class DraftGate implements Gate {
   get #message(): string {
     const what = this.#owner.lacksBox() ? 'mailbox' : 'signaling server'
     return `this page reaches no ${what}, so it waits with locks, counters, comparisons and other decisions`
-  }
-
-  #nameWrite(keys: readonly string[]): void {
-    if (this.#hasNamedWrite || !this.keeps(keys) || !this.#owner.isCutOff()) return
-    this.#hasNamedWrite = true
-    const key = JSON.stringify(keys[0]?.slice(0, 100))
-    this.#peer.warn(`is cut off, and a write of ${key} is only in memory: it waits behind a decision on that key.`)
   }
 
   #hold(names: readonly string[], run: () => void, isWrite = false): void {

@@ -58,7 +58,9 @@ export class EarlierWork {
   look(isReady: boolean): void {
     this.#peerIds.add(this.#peer.peerId)
     if (!isReady || this.#isTaking || !this.#marks.isRead || this.#now < this.#retryAt) return
-    const orphans = this.#marks.others.filter(({ key, mark, isOrphan }) => isOrphan && this.#isMerged(key, mark))
+    const orphans = this.#marks.others.filter(
+      ({ key, mark, isOrphan }) => isOrphan && !mark.waiting && this.#isMerged(key, mark),
+    )
     if (orphans.length + this.#left.size === 0 && !this.#marks.hasUntracked) return
     this.#isTaking = true
     void this.#take(orphans)

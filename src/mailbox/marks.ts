@@ -55,8 +55,13 @@ export class Marks {
     return this.#stored?.isTracked === false && !this.#adopted.has(trackedKey)
   }
 
-  /** The marks that this page has not adopted. */
+  /** As `all`, without the waiting work of living pages, for which their first marks speak. */
   get others(): StoredMarks['marks'] {
+    return this.all.filter(({ mark, isOrphan }) => isOrphan || !mark.waiting)
+  }
+
+  /** The marks that this page has not adopted. */
+  get all(): StoredMarks['marks'] {
     return this.#stored?.marks.filter(({ key }) => key !== this.#key && !this.#adopted.has(key)) ?? []
   }
 

@@ -19,6 +19,7 @@ import { type Confirmation, Saving } from './saving.js'
 import { keysOf } from './seal.js'
 import { Sender } from './sender.js'
 import type { MailboxStatus } from './status.js'
+import { WaitingWorkStore } from './waiting-work.js'
 import { Witness } from './witness.js'
 
 /** The pauses after failures double from the first to the second, ms. An answer of signaling ends a pause. */
@@ -40,6 +41,7 @@ export class PageMailbox implements OpenMailbox {
   readonly #sender: Sender
   readonly #witness: Witness | undefined
   readonly #handOver: HandOver
+  readonly #waitingWork: WaitingWorkStore
   readonly #flushes = new Set<() => void>()
   /** The causes that the console has heard of. */
   readonly #warned = new Set<string>()
@@ -108,12 +110,17 @@ export class PageMailbox implements OpenMailbox {
     })
     this.saving = new Saving(peer, {
       marks: marksOf(peer),
-      changed: this.#wake,
+      changed: () => {
+        this.#waitingWork.sendOthers()
+        this.#wake()
+      },
       take: (name, updates, keepsDeleted) => this.#documents.takeOwn(name, updates, keepsDeleted),
       confirmation: () => (this.#isUnused ? null : this.#confirmation()),
       counted: () => (this.#uncount ? 1 : 0),
       worked: (document) => this.#sender.worked(document),
     })
+    const hasDrafts = (): boolean => this.settings.witness && !this.#isUnused
+    this.#waitingWork = new WaitingWorkStore(peer, marksOf(peer), this.saving, hasDrafts)
     connection.unsaved.onsettle = (write) => write !== this.#unsent && this.saving.worked()
     this.#listen()
   }

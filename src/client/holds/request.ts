@@ -121,6 +121,11 @@ export class Request<K extends Command['type']> {
     return this.#handle
   }
 
+  /** The only round for which a user's vote may count, once that is known. */
+  get round(): Round | undefined {
+    return this.#round
+  }
+
   /** True from the grant on, even while this page is not certain of it yet. */
   get isHolding(): boolean {
     return this.#phase === 'granted' || this.#phase === 'held'

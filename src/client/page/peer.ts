@@ -188,6 +188,11 @@ export class PagePeer implements SharedRoom {
     return this.#claimed?.peerId ?? ''
   }
 
+  /** The random part of the present life's name. */
+  get nonce(): string {
+    return this.#claimed?.incarnation.nonce ?? ''
+  }
+
   get user(): string {
     return this.#joining.user ?? this.#claimed?.browserId ?? ''
   }

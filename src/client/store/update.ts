@@ -96,6 +96,7 @@ export async function runUpdate(scope: Scope, update: Update): Promise<Revised<u
   const { prediction, bounds, granted, fence } = update
   scope.check()
   bounds.signal?.throwIfAborted()
+  prediction.terms = update
   // An edit releases after its own writes. Its release need not wait for those of the next edit.
   const awaitedBy = granted ? undefined : fence?.name
   return await scope.connection.predictions.during([prediction], () =>

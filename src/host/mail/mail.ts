@@ -5,6 +5,7 @@
 import type { MailAnswers, MailCall } from '../../contract/mail.js'
 import type { Tie, UnmergedRecord } from '../../contract/merges.js'
 import type { Reply } from '../../contract/messages.js'
+import type { WaitingWork } from '../../contract/waiting-work.js'
 import { barrier } from '../../machine/barrier/barrier.js'
 import { lastingSince } from '../../machine/barrier/limits.js'
 import type { SessionId } from '../../machine/command.js'
@@ -31,6 +32,7 @@ import { newest } from '../carry/listing.js'
 import { endedStoreOf, withRounds } from '../carry/taken-along.js'
 import { tiesToKeep } from '../carry/ties.js'
 import { hasNews, holdsUpPhase } from '../carry/votes.js'
+import { waitingStoreOf } from '../carry/waiting-store.js'
 import { partsAt } from '../history/compare.js'
 import { raisedTerm } from '../history/raised-base.js'
 import { forkState } from '../history/saved-fork.js'
@@ -71,7 +73,9 @@ interface Taken extends Letter {
 export function answerMail(parts: HostParts, call: MailCall, reply: (reply: Reply<never>) => void): void {
   parts.turns.run(() => {
     parts.context.mail ??= new Mail(parts)
-    reply({ ok: true, value: parts.context.mail.answer(call) as never })
+    const answer = (value: unknown = null): void => reply({ ok: true, value: value as never })
+    if (call.type === 'mail.adopt') parts.context.mail.adopted.push([call.work, answer])
+    else answer(parts.context.mail.answer(call))
   })
 }
 
@@ -88,6 +92,8 @@ function isWork(entry: Entry): boolean {
 
 export class Mail {
   readonly meeting: Meeting
+  /** X10: the waiting writes of ended pages that have yet to become ended stores, each with its answer. */
+  readonly adopted: (readonly [WaitingWork, answer: () => void])[] = []
   /** The state of the page's witness, if it has one. */
   witness: Extract<MailCall, { type: 'mail.witness' }>['state'] | undefined
   /** With a witness, a longer sleep begins a visit, and a longer silence ends the quorum, ms. */
@@ -128,7 +134,7 @@ export class Mail {
 
   /** True until the room has all taken letters, and its fork. The page does not become ready meanwhile. */
   get isBusy(): boolean {
-    const hasLetters = this.#fresh.length > 0 && (this.#isOnline || !this.#superior)
+    const hasLetters = this.#fresh.length + this.adopted.length > 0 && (this.#isOnline || !this.#superior)
     const { histories, context, options } = this.#parts
     // X9: a fork that this peer has joined may have ended its session, and a write in that one would have no outcome.
     const lacksFork = this.witness && context.machine.appliedIndex < (histories.history.lineage?.foundation?.index ?? 0)
@@ -158,7 +164,7 @@ export class Mail {
     return this.awaits(machine, id) || (this.witness && isShown && isHolding(machine, id))
   }
 
-  answer(call: MailCall): MailAnswers[MailCall['type']] {
+  answer(call: Exclude<MailCall, { type: 'mail.adopt' }>): MailAnswers[MailCall['type']] {
     if (call.type === 'mail.take') return this.#take(call)
     if (call.type === 'mail.follow') return this.#follow(call.mayFork)
     if (call.type === 'mail.witness') return this.#hear(call)
@@ -174,11 +180,14 @@ export class Mail {
     const { lineage, isBetweenHistories, ending } = histories.history
     const [{ lookout }, { page }, { merges }] = [context, pageSide, options]
     if (this.#told && this.#told !== this.#progress) this.#changed()
-    if (this.#fresh.length === 0 || !lineage || isBetweenHistories || ending) return
+    if (this.#fresh.length + this.adopted.length === 0 || !lineage || isBetweenHistories || ending) return
     const superior = this.#superior
     if (superior) this.#endFor(superior, lineage)
     if (superior || !page.isCurrent || page.isCarrying || lookout?.isLooking || lookout?.expectsMerge) return
     if (this.#lags || this.#raisesTokens(lineage)) return
+    // The writes are compared with the room by their values, so it has to have the letters first.
+    const adopted = this.#fresh.length + this.#saving === 0 ? this.adopted.splice(0, 1) : []
+    if (this.#fresh.length + adopted.length === 0) return
     const [heads, letters] = [this.#heads.splice(0), this.#fresh.splice(0)]
     this.#logged = undefined
     if (!merges) return
@@ -198,6 +207,7 @@ export class Mail {
       const store = !sameLineage(own, lineage) && hasNews(its, machine) && withRounds(null, its, own)
       if (store) stores.push(store)
     }
+    for (const [work] of adopted) stores.push(waitingStoreOf(work, machine))
     this.#changed()
     if (stores.length + games.length === 0) return
     this.#saving += 1
@@ -207,7 +217,11 @@ export class Mail {
         unmerged: newest(unmerged, games),
       }))
       .then(
-        () => turns.run(() => this.#saving--),
+        () =>
+          turns.run(() => {
+            this.#saving--
+            for (const [, answer] of adopted) answer()
+          }),
         (error) => merges.failed(error),
       )
   }

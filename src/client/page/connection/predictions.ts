@@ -1,7 +1,9 @@
 /** A page's waiting writes, and the optimistic views that show them on top of the confirmed values (S17). */
 import type { StoreRecord } from '../../../contract/messages.js'
+import type { FenceCheck } from '../../../machine/store/command.js'
 import { assert } from '../../../shared/assert.js'
 import { together } from '../../observable.js'
+import type { MergeRule } from '../../store/arguments.js'
 import { isSameRecord } from '../../unchanged.js'
 import type { HostWatches, Watched, WatchTarget } from './watches.js'
 
@@ -27,6 +29,15 @@ export interface Prediction {
   first?: Run
   shown?: Run
   sent?: Run
+  /** The last run whose result the mailbox has stored (X10). */
+  stored?: Run
+  /** How its write was called. `isTied`: its transaction writes several keys. Absent if it stands for no write. */
+  terms?: {
+    readonly fence: FenceCheck | null
+    readonly ephemeral?: boolean
+    readonly rule?: MergeRule
+    readonly isTied?: boolean
+  }
   /** Set by the first of its ends: views that contain its write, the write's answer, or the end of its edit. */
   hasEnded?: true
 }
@@ -69,6 +80,11 @@ export class Predictions {
 
   get isWaiting(): boolean {
     return this.#waiting.size > 0
+  }
+
+  /** The waiting predictions of each key, in the order of their calls. */
+  get chains(): (readonly Prediction[])[] {
+    return [...this.#waiting.values()].map(({ all }) => all)
   }
 
   /** Shows the predictions until views contain their write, or `write` has settled. */
