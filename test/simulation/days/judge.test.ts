@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { runDay } from './day.js'
-import { Judge, type Witness } from './judge.js'
+import { Judge, storedWithin, type Witness } from './judge.js'
 import type { Hold } from './leases.js'
 import type { Saving } from './saving.js'
 import type { Kind, Screen, Work } from './work.js'
@@ -260,6 +260,40 @@ describe('[S19] the judge of lasting votes', () => {
     const work = Object.assign(call(ann, 'vote', ''), { round: '1 after undefined' })
     judge.votes.rejected(work, 'Ann', error)
     judge.votes.look(ann, viewAfter(counted))
+    expect(rules()).toEqual(expected)
+  })
+})
+
+describe('[X10] the judge of a tab that ends', () => {
+  it.each([
+    ['lacks', 1_000, ['lost-with-tab']],
+    ['lacks', 900, []],
+    ['shows', 1_000, []],
+    ['lists', 1_000, []],
+  ])('judges a next page that %s a write of %i ms before', (what, ms, expected) => {
+    const { judge, open, show, rules, wait, ann } = court(true)
+    const work: Work = { id: 'Ann0', kind: 'note', browser: 'Ann', begunAt: 1, key: 'note' }
+    judge.works.push(work)
+    judge.typed(ann, work)
+    judge.ended(ann, wait(ms) - storedWithin)
+    show(
+      open('Ann'),
+      'local',
+      what === 'shows' ? storeOf(work) : { ...storeOf(), ...(what === 'lists' && listOf(work)) },
+    )
+    expect(rules()).toEqual(expected)
+  })
+})
+
+describe('[X8] the judge of a page that stays local', () => {
+  it.each([
+    [true, ['never-saved']],
+    [false, []],
+  ])('asks whether she has answered each conflict (%s)', (isFree, expected) => {
+    const { judge, rules, wait, ann } = court(true)
+    judge.awaitsSaved(ann, 'local', isFree)
+    wait(60_000)
+    judge.awaitsSaved(ann, 'local', isFree)
     expect(rules()).toEqual(expected)
   })
 })

@@ -2,6 +2,7 @@
 import { Comparisons } from './comparisons.js'
 import { Leases } from './leases.js'
 import type { Saving } from './saving.js'
+import type { KeptMoves } from './table.js'
 import { Votes } from './votes.js'
 import {
   describe,
@@ -13,6 +14,7 @@ import {
   rises,
   type Screen,
   type Work,
+  writes,
 } from './work.js'
 
 export type Rule =
@@ -22,6 +24,9 @@ export type Rule =
   | 'missing'
   | 'stale'
   | 'lost-local'
+  | 'lost-with-tab'
+  | 'never-saved'
+  | 'passed-early'
   | 'own-key-listed'
   | 'lost-in-time'
   | 'held-twice'
@@ -55,6 +60,8 @@ export class Witness {
   /** Since when its screen lacks work that is due. */
   readonly lacks: Map<Work, number> = new Map()
   mergedAt = Number.NEGATIVE_INFINITY
+  /** Since when nothing keeps it from saying `saved`, and it does not. */
+  unsavedSince: number | undefined
 
   constructor(name: string, browser: string, openedAt: number) {
     this.name = name
@@ -73,6 +80,11 @@ export interface JudgeOptions {
 /** A view may follow the page's state by this long, ms. A game that was played apart is merged by a few more writes. */
 const lag = { view: 1_000, game: 6_000 } as const
 
+/** A write outlasts its tab once its page has run for this long since, ms. */
+export const storedWithin = 1_000
+/** A page that nothing keeps from it says `saved` within this time, ms: the longest pause of a retry, and a merge. */
+const savedWithin = 45_000
+
 export class Judge {
   /** The first of each rule, in the order of time. */
   readonly verdicts: Verdict[] = []
@@ -82,6 +94,7 @@ export class Judge {
   readonly votes: Votes = new Votes(this)
   readonly comparisons: Comparisons
   readonly works: Work[] = []
+  readonly keptMoves: KeptMoves = new Map()
   /** Things that were won twice, by whether the first win was saved when the second call began. */
   readonly doubleWins = { saved: 0, unsaved: 0 }
   readonly #options: JudgeOptions
@@ -121,6 +134,27 @@ export class Judge {
   /** `forget` with `ifSaved` has deleted the browser's copy. That promises what `saved` does. `screen` is the page's last one. */
   loggedOut(page: Witness, screen: Screen): void {
     this.#confirm(page, 'saved', screen, 'has logged out with ifSaved after')
+  }
+
+  /** The page is closed or killed. Its writes up to that time count as `local`, whatever it has said. */
+  ended(page: Witness, storedUpTo: number): void {
+    for (const [work, maker] of this.#options.drafts ? this.#unsaved : []) {
+      const madeAt = work.typedAt ?? work.doneAt ?? Number.POSITIVE_INFINITY
+      const isPlain = writes.some((kind) => kind === work.kind)
+      if (maker !== page || !isPlain || madeAt > storedUpTo || work.localAt !== undefined) continue
+      work.localAt = this.#options.now()
+      work.hasOutlastedTab = true
+    }
+  }
+
+  /** `isFree`: the page is ready with a sound network, no call of her browser waits, and she has answered each conflict. */
+  awaitsSaved(page: Witness, saving: Saving, isFree: boolean): void {
+    const now = this.#options.now()
+    page.unsavedSince = isFree && saving !== 'saved' ? (page.unsavedSince ?? now) : undefined
+    if (now - Math.max(page.unsavedSince ?? now, page.runsSince) < savedWithin) return
+    const sentence = `${page.name} lists no conflict, and still says "${saving}" after ${savedWithin / 1_000} s`
+    this.convict('never-saved', sentence, undefined, page.unsavedSince)
+    page.unsavedSince = undefined
   }
 
   /** A call has resolved. `couldKnow`: the page has had the time and the network to learn of all saved work. */
@@ -231,7 +265,8 @@ export class Judge {
     const replaces = (one: Work): boolean => one.browser === work.browser && mayReplace(one, work)
     const isListed = work.isListed || this.works.some((one) => one.isListed && replaces(one))
     const isUnlisted = !isListed && work.savedAt === undefined
-    return isKept && isUnlisted && (saving === 'saved' || saving === 'local') ? 'lost-local' : null
+    if (!isKept || !isUnlisted || (saving !== 'saved' && saving !== 'local')) return null
+    return work.hasOutlastedTab ? 'lost-with-tab' : 'lost-local'
   }
 
   #miss(page: Witness, work: Work, rule: Rule): void {
@@ -240,7 +275,8 @@ export class Judge {
     page.lacks.set(work, since)
     if (now - since < (work.kind === 'move' ? lag.game : lag.view)) return
     const what = rule === 'undone' ? 'no longer shows' : 'is ready, has read the box or its disk, and lacks'
-    this.convict(rule, `${page.name} ${what} the ${rule === 'lost-local' ? 'local' : 'saved'} ${describe(work)}`, work)
+    const state = work.savedAt === undefined ? 'local' : 'saved'
+    this.convict(rule, `${page.name} ${what} the ${state} ${describe(work)}`, work)
   }
 
   #savedBefore({ kind, begunAt }: Pick<Work, 'kind' | 'begunAt'>): Work[] {

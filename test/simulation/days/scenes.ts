@@ -64,12 +64,18 @@ export class Scenes {
     const [town, prng] = [this.#town, this.#prng]
     const { absence, offline, reunion, company, tunnel, twoTabs, newPhone } = this
     const places = town.world.prng.fork('places of gaps').shuffled(['alone', 'company', null, null] as const)
+    const roundBefore = town.world.prng.fork('place of the round').integer(0, sceneCount - 1)
     await this.#found()
     for (let i = 0; i < sceneCount; i++) {
       const setting = places[i]
       if (this.#gaps && setting) {
         this.#prng = town.world.prng.fork(`gap before scene ${i}`)
         await this.#aroundGap(this.#gaps, setting)
+        this.#prng = prng
+      }
+      if (town.hasDrafts && i === roundBefore) {
+        this.#prng = town.world.prng.fork('round')
+        await this.#round()
         this.#prng = prng
       }
       const order = prng.shuffled(this.#people)
@@ -218,6 +224,47 @@ export class Scenes {
     const all = [...new Set([...people, ...(meets ? [rival] : [])])]
     await town.pass(3 * lease, () => all.every(({ tabs }) => tabs.every(({ isBusy }) => !isBusy)))
     await this.#part(all)
+    await this.#pause()
+  }
+
+  /**
+   * All take a place at the table, and most of them move. One loses her line for a while, and writes. She may move there, and
+   * her tab may end there. Then she returns, and the others move.
+   */
+  async #round(): Promise<void> {
+    const [town, prng] = [this.#town, this.#prng]
+    const people = prng.shuffled(this.#people)
+    const traveller = prng.pick(people.slice(0, 2))
+    const tabs = await this.#gather(people)
+    const play = (person: Person): void => {
+      const [tab] = person.tabs
+      if (!tab?.isBlocked) tab?.seat?.move()
+    }
+    await town.pass(lease, () => tabs.every(({ isReady, isBlocked }) => isReady && !isBlocked))
+    for (const tab of tabs) if (!tab.isBlocked) tab.seat?.takePlace()
+    await town.pass(patience.call, () => tabs.every(({ seat }) => seat?.hasPlace))
+    for (const person of people.slice(0, -1)) if (prng.chance(0.8)) play(person)
+    await town.pass(prng.pick([0, 30, 1_000, 1_000]))
+    town.setLine(traveller, prng.pick(['offline', 'silent']))
+    if (prng.chance(0.6)) play(traveller)
+    for (let i = prng.integer(1, 4); i > 0; i--) {
+      traveller.tabs[0]?.begin(prng.pick(writes))
+      await town.pass(prng.pick([50, 400, 1_000]))
+    }
+    await town.pass(prng.pick([1_000, 1_000, 5_000, 25_000, 25_000]))
+    if (prng.chance(0.5)) {
+      for (const tab of traveller.tabs) town.end(tab, prng.pick(['is closed', 'is killed']))
+      await town.pass(prng.pick([100, 2_000]))
+      if (prng.chance(0.4)) {
+        this.#arrive(traveller)
+        await town.pass(prng.pick([1_000, 15_000]))
+      }
+    }
+    town.setLine(traveller, 'up')
+    await this.#awaitSaved([this.#arrive(traveller)])
+    await town.pass(readFor.views)
+    for (const person of people) play(person)
+    await this.#part(people)
     await this.#pause()
   }
 

@@ -7,9 +7,10 @@ import type { Prng } from '../../../src/simulation/doubles/prng.js'
 import type { MemoryPage } from '../../../src/testing/page.js'
 import { ComityProvider } from '../../../src/yjs/index.js'
 import { type App, calls, documents, sharedKey } from './calls.js'
-import type { Witness } from './judge.js'
+import { storedWithin, type Witness } from './judge.js'
 import type { Hold } from './leases.js'
 import type { Saving } from './saving.js'
+import { Seat } from './table.js'
 import type { Person, Town } from './town.js'
 import { turnOptions } from './votes.js'
 import { describe, isOnScreen, type Kind, type Screen, type Work } from './work.js'
@@ -37,11 +38,29 @@ export interface Sitting {
 
 const rules = { initial: [] as string[], reduce: (moves: string[], move: string): string[] => [...moves, move] }
 
+/** A second game, whose action names the number of moves before it. So it refuses a move that was made offline, if another has come first. */
+const duel = {
+  initial: 0,
+  reduce(moves: number, after: number): number {
+    if (after !== moves) throw new Error('another move has come first')
+    return moves + 1
+  },
+}
+
+/** The share of pages that take a place at the table by themselves, and of calls that come with a move there. */
+const atTable = { places: 0.25, moves: 0.1 } as const
+
 export class Tab {
   readonly name: string
   readonly person: Person
   readonly page: MemoryPage
+  /** Since when its browser keeps it frozen, true ms. */
+  frozenAt: number | undefined
+  /** Only with `drafts`, and once the page has its room. */
+  seat: Seat | undefined
   readonly #town: Town
+  /** The table has draws of its own, so that it takes none from the calls. */
+  readonly #tablePrng: Prng
   readonly #prng: Prng
   readonly #witness: Witness
   readonly #joined: Promise<Room>
@@ -58,7 +77,12 @@ export class Tab {
   #room: Room | undefined
   #readViews: () => Screen = () => ({})
   #game: Replicated<string[], string> | undefined
+  #duel: Replicated<number, number> | undefined
   #saving: Saving = 'loading'
+  /** For how long the page has run without a line, ms. */
+  #cutOffFor = 0
+  /** When the page last stopped for a block. True ms. */
+  #blockedAt = 0
   /** When the page was last shown again, until it has had the time to read. True ms. */
   #shownAt: number | null = null
   #hasCounted = false
@@ -77,6 +101,7 @@ export class Tab {
     this.person = person
     this.name = name
     this.#prng = town.world.prng.fork(`tab ${name}`)
+    this.#tablePrng = this.#prng.fork('table')
     this.#dismisses = this.#prng.fork('conflicts').chance(0.5)
     this.page = town.doubles.page(person.name)
     this.#witness = town.judge.opened(name, person.browser)
@@ -125,6 +150,7 @@ export class Tab {
   block(ms: number): void {
     const clicks: Kind[] = []
     this.#clicks = clicks
+    this.#blockedAt = this.#town.world.now
     this.#shownAt = null
     this.page.thread.block()
     this.#town.world.after(ms, 'block ends', () => {
@@ -137,6 +163,17 @@ export class Tab {
       // The code after `confirm()` runs before all tasks that have waited.
       for (const kind of clicks) this.begin(kind)
     })
+  }
+
+  /** Call it just before the page is closed or killed. */
+  ends(): void {
+    const { world, judge } = this.#town
+    const blockedAt = this.isBlocked ? this.#blockedAt : world.now
+    const ranUntil = Math.min(this.person.asleepSince ?? world.now, this.frozenAt ?? world.now, blockedAt)
+    const storedUpTo = ranUntil - storedWithin
+    if (this.#isLeaving || storedUpTo < this.#witness.runsSince) return
+    judge.ended(this.#witness, storedUpTo)
+    this.seat?.ended(storedUpTo)
   }
 
   /** The page loses its line, is blocked, or sleeps. */
@@ -190,6 +227,7 @@ export class Tab {
 
   /** The page has become visible, or its device has woken. */
   shown(): void {
+    this.frozenAt = undefined
     this.#shownAt = this.#witness.runsSince = this.#town.world.now
     this.#witness.lacks.clear()
   }
@@ -228,6 +266,7 @@ export class Tab {
 
   /** Begins a call, and does not wait for it. Half of the comparisons follow a `set` of their key. */
   begin(kind: Kind): void {
+    if (!this.#clicks && this.#tablePrng.chance(atTable.moves)) this.seat?.move()
     if (this.#clicks) this.#clicks.push(kind)
     else if (kind === 'swap' && this.#prng.chance(0.5))
       void this.#call('shared').then(() => (this.#isLeaving ? undefined : this.#call(kind)))
@@ -267,6 +306,7 @@ export class Tab {
     if (!room || this.#isLeaving) return
     this.#saving = this.#town.savingOf(room)
     this.#town.judge.look(this.#witness, this.isReady, this.#saving, this.#screen())
+    this.seat?.look(this.#saving === 'saved', this.#cutOffFor)
     const turn = room.barrier('turn', turnOptions).observe().current
     if (turn.isLive && this.#saving === 'saved') this.#town.judge.votes.look(this.#witness, turn)
     if (this.#hasCounted || !this.isReady || this.#saving !== 'saved') return
@@ -301,9 +341,22 @@ export class Tab {
     this.#room = room
     this.#watchSharedKey(room).catch((error) => this.#rejected('watch', error))
     this.page.setCondition({ visible: true, phone: true, frozen: false })
+    if (this.#town.hasDrafts) this.#sitAtTable(room)
     if (opensAll || this.#prng.chance(0.4)) this.#openGame(room)
     for (const name of documents) if (opensAll || this.#prng.chance(0.3)) void this.#openDocument(room, name)
     this.#tick()
+  }
+
+  #sitAtTable(room: Room): void {
+    const town = this.#town
+    this.seat = new Seat(room, {
+      page: this.#witness,
+      judge: town.judge,
+      now: () => town.world.now,
+      tell: (text) => town.tell(`${this.name} ${text}`),
+      threw: (error) => this.#rejected('table', error),
+    })
+    if (this.#tablePrng.chance(atTable.places)) this.seat.takePlace()
   }
 
   async #watchSharedKey(room: Room): Promise<void> {
@@ -343,8 +396,13 @@ export class Tab {
       this.#witness.dueFrom = this.#shownAt
       this.#shownAt = null
     }
+    this.#cutOffFor = this.#town.hasLine(this.person) ? 0 : this.#cutOffFor + lookEvery
     this.look()
     if (this.#room) this.#attend(this.#room)
+    const isSound = isOnline && this.isReady && !this.#town.doesBoxFail
+    const isAnswered = this.#game !== undefined && !this.#room?.unmerged.current.length
+    const isFree = isSound && isAnswered && !this.person.tabs.some(({ isBusy }) => isBusy)
+    this.#town.judge.awaitsSaved(this.#witness, this.#saving, isFree)
     this.page.thread.clock.after(lookEvery, () => this.#tick())
   }
 
@@ -372,7 +430,12 @@ export class Tab {
       comparisons: this.#town.judge.comparisons,
       typed: (work) => this.#town.judge.typed(this.#witness, work),
       shows: (work) => isOnScreen(work, this.#readViews()) === true,
-      game: () => this.#openGame(room),
+      game: () => {
+        const game = this.#openGame(room)
+        // A refusal is the purpose of that game.
+        this.#duel?.dispatch(this.#duel.current).catch(() => {})
+        return game
+      },
       document: (name) => this.#openDocument(room, name),
     }
   }
@@ -384,6 +447,7 @@ export class Tab {
 
   #openGame(room: Room): Replicated<string[], string> {
     this.#game ??= replicate(room, 'game', rules)
+    this.#duel ??= replicate(room, 'duel', { ...duel, onError() {} })
     this.#await(this.#game.loaded)
     return this.#game
   }

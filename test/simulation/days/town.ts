@@ -64,7 +64,7 @@ export class Town {
   readonly joinOptions: TownOptions['joinOptions']
   readonly savingOf: TownOptions['savingOf']
   /** X10: a page that is cut off or has slept decides nothing, so only a box that fails for long excuses its win. */
-  readonly #isStrict: boolean
+  readonly hasDrafts: boolean
   /** The last outage. `until` is true ms. */
   #outage: { readonly kind: Outage; readonly until: number } = { kind: 'stopped', until: Number.NEGATIVE_INFINITY }
   /** All pages have read the box since its last long failure, from this time on. */
@@ -73,7 +73,7 @@ export class Town {
   constructor(world: World, { names, drafts, joinOptions, savingOf }: TownOptions) {
     const prng = world.prng.fork('town')
     this.world = world
-    this.#isStrict = drafts
+    this.hasDrafts = drafts
     this.joinOptions = joinOptions
     this.savingOf = savingOf
     this.story = new Story(world)
@@ -126,18 +126,22 @@ export class Town {
     return this.doubles.internet.serves(this.doubles.idOf(name))
   }
 
+  hasLine(person: Person): boolean {
+    return this.#lineOf(person) === 'up'
+  }
+
   /** Whether the server lists this page. It does so for at least 20 s after the page's last packet. */
   serverShows({ page }: Tab): boolean {
     return [...this.doubles.internet.seats].some(({ socket }) => socket.page === page.thread)
   }
 
   couldKnow(person: Person): boolean {
-    return (this.#isStrict || this.isOnline(person)) && this.knowsAt(person, this.world.now)
+    return (this.hasDrafts || this.isOnline(person)) && this.knowsAt(person, this.world.now)
   }
 
   /** Whether nothing that has happened so far excuses a win of hers that began at that time. */
   knowsAt(person: Person, time: number): boolean {
-    return time >= (this.#isStrict ? this.#boxReadFrom : person.knowsFrom)
+    return time >= (this.hasDrafts ? this.#boxReadFrom : person.knowsFrom)
   }
 
   open(person: Person, opensAll = false): Tab {
@@ -152,6 +156,7 @@ export class Town {
   end(tab: Tab, how: 'is closed' | 'is killed'): void {
     const { person } = tab
     tab.look()
+    tab.ends()
     this.tell(`${tab.name} ${how}, while it says "${tab.saving}"`)
     this.judge.leases.disturbed(lease)
     if (how === 'is closed') tab.page.close()
@@ -193,7 +198,10 @@ export class Town {
   hide({ name, tabs }: Person, frozen: boolean): void {
     this.tell(`${name} hides the app${frozen ? ', and her browser freezes it' : ''}`)
     this.judge.leases.disturbed(arrivesWithin)
-    for (const { page } of tabs) page.setCondition({ visible: false, phone: true, frozen })
+    for (const tab of tabs) {
+      if (frozen) tab.frozenAt ??= this.world.now
+      tab.page.setCondition({ visible: false, phone: true, frozen })
+    }
   }
 
   sleep(person: Person): void {

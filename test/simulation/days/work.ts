@@ -32,6 +32,8 @@ export interface Work {
   /** When a page of its browser first said `local` after it, and `saved`. A logout with `ifSaved` counts as `saved`. */
   localAt?: number
   savedAt?: number
+  /** It counts as `local` since its page has ended, which was at least a second after it. */
+  hasOutlastedTab?: true
   /** A person has begun to delete this note. */
   isDeleted?: true
   /** A page has shown it in `room.unmerged`, or in a game's `dropped`. */
