@@ -127,3 +127,42 @@ test('[X8] a page shows by a lock that it runs, and hears when another tab has t
   await session.send('Debugger.resume')
   await first.evaluate(() => window.unsent.lost)
 })
+
+test('[X10] a write and a lasting vote that wait offline outlast their page', async ({ meet }) => {
+  const meadow = await meet('three browsers')
+  const ann = await meadow.open()
+  const { page } = ann
+  const { enter, reach, leave, logOut } = await planTrip(meadow.signaling)
+  const waiting = () => page.evaluate(() => window.unsent.waiting())
+  await enter(ann)
+  await page.evaluate(() => window.unsent.room.store.set('text', 'first'))
+  await reach(ann, /^saved$/)
+  await page.context().setOffline(true)
+  await page.waitForFunction(() => !navigator.onLine)
+  await page.evaluate(() => window.unsent.room.store.set('other', 1))
+  await reach(ann, /^local/)
+  await page.evaluate(() => {
+    const { room, match } = window.unsent
+    void Promise.allSettled([
+      match().wait({ value: 'rock' }),
+      room.store.compareAndSet('text', { value: 'first' }, 'decided'),
+      room.store.update('text', (text) => `${text} and more`),
+    ])
+  })
+  await expect.poll(waiting).toEqual([1, 1])
+  const url = page.url()
+  await page.goto('about:blank')
+  await page.context().setOffline(false)
+  await page.goto(url)
+
+  await enter(ann)
+  await reach(ann, /^saved$/)
+  const found = await page.evaluate(async () => {
+    const [{ room }, view] = [window.unsent, window.unsent.match().observe()]
+    await view.loaded
+    return [(await room.store.get('text'))?.value, view.current.parties.map(({ state }) => state)]
+  })
+  expect(found).toEqual(['first and more', ['arrived']])
+  await leave(ann)
+  expect(await logOut(ann)).toEqual([false, 'deleted'])
+})

@@ -1,8 +1,13 @@
 /** Visits of a room whose mailbox is in the page's memory, and a logout. */
+
+import { peerOf } from '../../../src/client/entry-peer.js'
+import type { WaitingWork } from '../../../src/contract/waiting-work.js'
 import { forget, join, type Room } from '../../../src/index.js'
 import { hasUnsentWork, mailbox, observeSaving } from '../../../src/mailbox/index.js'
 import { BrowserMarks } from '../../../src/mailbox/mark-store.js'
 import { replicate } from '../../../src/reducer/index.js'
+import { mailboxName } from '../../../src/shared/life.js'
+import { mailboxStore } from '../../../src/shared/unsent-marks.js'
 import type { Copies } from './released-mailbox.js'
 
 export interface Trip {
@@ -38,6 +43,18 @@ const unsent = {
   saving(): string {
     const { state, error } = observeSaving(unsent.room).current
     return error ? `${state}: ${error.message}` : state
+  },
+  match: () => unsent.room.barrier('match', { parties: 2, count: 'users', lasting: true, timeout: Infinity }),
+  /** The numbers of writes and votes in the stored marks of waiting work. */
+  async waiting(): Promise<number[]> {
+    const resultOf = <T>(request: IDBRequest<T>) =>
+      new Promise<T>((resolve) => request.addEventListener('success', () => resolve(request.result)))
+    const database = await resultOf(indexedDB.open(mailboxName(peerOf(unsent.room).localName)))
+    const marks: { waiting?: WaitingWork }[] = await resultOf(
+      database.transaction(mailboxStore).objectStore(mailboxStore).getAll(),
+    )
+    database.close()
+    return marks.flatMap(({ waiting }) => (waiting ? [waiting.writes.length, waiting.votes.length] : []))
   },
   /** Resolves with the answer of `hasUnsentWork`, and with what `forget` has done. */
   async logOut(secret: string): Promise<[boolean, string]> {
