@@ -18,6 +18,7 @@ const lookEvery = 250
 
 type Command = WaitingWork['votes'][number]
 
+const roundTrip = { type: 'view', primitive: 'store', name: '-', consistency: 'linearizable' } as const
 const ignore = (): void => {}
 
 export class WaitingWorkStore {
@@ -34,6 +35,7 @@ export class WaitingWorkStore {
   #key: string | undefined
   #stored: WaitingWork | undefined
   #timer: Timer | undefined
+  #wasReady = false
 
   /** `store` must be no other object's. `isUsed`: false in a room that has no drafts. */
   constructor(peer: PagePeer, store: MarkStore, saving: Saving, isUsed: () => boolean) {
@@ -53,6 +55,9 @@ export class WaitingWorkStore {
       else changed()
     })
     connection.listen({
+      status: ({ phase }) => {
+        this.#wasReady ||= phase === 'ready'
+      },
       ended: () => {
         // The calls have rejected, so their work must not come back.
         if (connection.ended?.code === 'room-left') this.#write([], [])
@@ -78,6 +83,8 @@ export class WaitingWorkStore {
       if (!isOrphan) for (const one of work.votes) once(JSON.stringify(one), () => vote(one))
       else
         once(key, async () => {
+          // The writes are compared with this page's copy of the room, which may lag behind that of the ended page.
+          if (this.#wasReady) await connection.call(roundTrip)
           await Promise.all([
             connection.call({ type: 'mail.adopt', consistency: 'local', work }),
             ...work.votes.map(vote),
