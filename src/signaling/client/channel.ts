@@ -19,7 +19,6 @@ import { ChannelRelay, type RelayListener } from './channel-relay.js'
 import {
   backOffMs,
   dialLimitMs,
-  dialMs,
   pingMs,
   pongLimitMs,
   probeLimitMs,
@@ -27,6 +26,7 @@ import {
   relaySilenceMs,
   replacedMs,
   stableMs,
+  stuckMsMax,
 } from './dial-times.js'
 import { SignalingOutbox } from './outbox.js'
 import type { ChannelPlatform, WebSocketLike } from './platform.js'
@@ -107,6 +107,7 @@ export class Channel {
   #socket: WebSocketLike | null = null
   /** Counts the dials, so that a token that arrives late opens nothing. */
   #dialNumber = 0
+  /** When the present dial has begun, or its socket has opened, ms. */
   #dialedAt = 0
   /**
    * One timer, whose meaning depends on the state. Dialing: the dial's time-out. Up: the next ping,
@@ -242,15 +243,15 @@ export class Channel {
 
   /** Like `kick`, for a socket that is suspected dead: it gets only a few round trips. */
   probe(): void {
-    const limitMs = probeLimitMs(this.#rttMs)
-    // A dial takes five round trips. Before the first one has ended, their length is unknown.
-    this.#check(this.#serverId === undefined ? dialMs : 2 * limitMs, limitMs)
+    // The line may have become slower, so a dial gets no less than its usual time, and later ones get more.
+    const stuckMs = Math.max(dialLimitMs(0, this.#rttMs), this.#failures < 2 ? 0 : stuckMsMax)
+    this.#check(stuckMs, probeLimitMs(this.#rttMs), this.#state === 'dialing' ? this.#failures + 1 : 0)
   }
 
-  #check(stuckAfterMs: number, pongWithinMs?: number): void {
+  #check(stuckAfterMs: number, pongWithinMs?: number, failures = 0): void {
     const isStuck = this.#state === 'dialing' && this.#platform.now() - this.#dialedAt >= stuckAfterMs
     if (this.#state === 'waiting' || isStuck) {
-      this.#failures = 0
+      this.#failures = failures
       this.#drop('waiting')
       this.#dial()
     } else if (this.#state === 'up') {
@@ -315,9 +316,7 @@ export class Channel {
 
   #dial(token = this.#identity.token): void {
     this.#state = 'dialing'
-    this.#dialedAt = this.#platform.now()
-    const limitMs = dialLimitMs(this.#failures, this.#rttMs)
-    this.#arm(limitMs, () => this.#fail(`did not answer within ${limitMs} ms`))
+    this.#startDialTime()
     this.#dialNumber += 1
     const dial = this.#dialNumber
     if (!token) {
@@ -335,6 +334,12 @@ export class Channel {
           if (dial === this.#dialNumber && this.#state === 'dialing') this.#fail(`no token: ${String(error)}`)
         },
       )
+  }
+
+  #startDialTime(): void {
+    this.#dialedAt = this.#platform.now()
+    const limitMs = dialLimitMs(this.#failures, this.#rttMs)
+    this.#arm(limitMs, () => this.#fail(`did not answer within ${limitMs} ms`))
   }
 
   #open(token: string | undefined): void {
@@ -367,6 +372,8 @@ export class Channel {
 
   #enter(token: string | undefined): void {
     const { room, peerId, browserId, incarnation } = this.#identity
+    // The socket is open, so the dial is not stuck.
+    this.#startDialTime()
     this.#outbox.reset()
     this.#askedAt = this.#platform.now()
     this.#send({

@@ -105,6 +105,7 @@ export function overSocket(caller: Caller, links: PageLinks, ...opening: Paramet
       if (hasSlept) probe()
       socket.client.kick()
     },
+    ping: (isDoubtful) => (isDoubtful ? probe() : socket.client.kick()),
     setMembers: (members, now) => {
       linked = now
       silence.setMembers(members)

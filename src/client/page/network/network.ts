@@ -230,6 +230,12 @@ export class PageNetwork {
     this.#mesh.kick()
   }
 
+  /** Asks only signaling. Repeated kicks would replace each attempt to connect before a slow line can answer it. */
+  ping(isDoubtful: boolean): void {
+    if (isDoubtful) this.#pingSignaling()
+    else this.#signaling?.kick()
+  }
+
   setMembers(members: readonly MemberRecord[], linked: readonly string[]): void {
     this.#members = members
     this.#linked = linked
