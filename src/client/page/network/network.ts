@@ -225,7 +225,10 @@ export class PageNetwork {
 
   /** The network may work again, so tries all connections at once. `hasSlept`: a socket may be dead, and look open. */
   kick(hasSlept = false): void {
-    if (hasSlept) this.#pingSignaling()
+    if (hasSlept) {
+      this.#pingSignaling()
+      this.#unreached.woke(() => this.#wanted.filter((peerId) => !this.#isHeard(peerId) || !this.#mesh.isSound(peerId)))
+    }
     this.#signaling?.kick()
     this.#mesh.kick()
   }
