@@ -55,7 +55,7 @@ describe('[X10] a line gets slow', () => {
       const writes = writeFor(30_000)
       await network.advance(2_000 + after)
       for (const one of slow) slowDown(one, 3_000)
-      // SCTP takes the delay for a loss and shrinks its window, so each side sends once in a round trip.
+      // The worst case of a link that takes the delay for a loss: each side sends once in a round trip.
       const [{ ether } = expect.unreachable()] = doubles.rooms.values()
       const sendInBursts = (from: string, to: string): void => {
         ether.unblock(from, to)

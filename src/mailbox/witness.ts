@@ -28,7 +28,7 @@ const lookEvery = { inVisit: 100, later: 500 } as const
 const pingEvery = 2_000
 /** A page that is cut off looks this often for a dial that is stuck, ms. The dial's own time decides when it is replaced. */
 const redialEvery = 400
-/** A link whose round trip has jumped to 3 s delivers in bursts, and so loses its majority for up to this long, ms. */
+/** A link whose round trip has jumped to 3 s can deliver in bursts, and so lose its majority for up to this long, ms. */
 const burstWithin = 2_000
 /** A refused fork is tried again after this share of the wait so far, since each try sends probes; and within these ms. */
 const retry = { share: 0.1, least: 100, most: 5_000 } as const
