@@ -5,7 +5,6 @@
 import type { MailboxParts } from '../client/page/mailbox.js'
 import {
   awaitsElection,
-  doubtedAfter,
   failingFor,
   readAgainAfter,
   type WitnessFacts,
@@ -17,7 +16,6 @@ import { elapsedAtMost, type Instant, type Timer } from '../shared/instant.js'
 import type { Box } from './box.js'
 import { BoxCheck } from './box-check.js'
 import { DraftGate, ownFork } from './draft-gate.js'
-import { LineTest } from './line-test.js'
 import type { Opening } from './opening.js'
 import type { Outage } from './outage.js'
 import type { Reader } from './reader.js'
@@ -28,8 +26,6 @@ const lookEvery = { inVisit: 100, later: 500 } as const
 const pingEvery = 2_000
 /** A page that is cut off looks this often for a dial that is stuck, ms. The dial's own time decides when it is replaced. */
 const redialEvery = 400
-/** A link whose round trip has jumped to 3 s can deliver in bursts, and so lose its majority for up to this long, ms. */
-const burstWithin = 2_000
 /** A refused fork is tried again after this share of the wait so far, since each try sends probes; and within these ms. */
 const retry = { share: 0.1, least: 100, most: 5_000 } as const
 
@@ -44,15 +40,12 @@ export class Witness {
   readonly #outage: Outage
   readonly #check: BoxCheck
   readonly #gate: DraftGate
-  readonly #line: LineTest
   #state: WitnessFacts['state'] = 'sure'
   #group: { state: 'asked' | 'answered' } | undefined
   /** The history in which the page was cut off. */
   #history: string | undefined
   /** The times are ms of monotonic time. */
   #lostAt = never
-  /** Since when the room has no quorum, and the page hears no majority either. */
-  #unheardAt = never
   #triedSince = never
   #retryAt = 0
   #pingAt = 0
@@ -77,7 +70,6 @@ export class Witness {
     this.#reader = reader
     this.#box = box
     this.#outage = outage
-    this.#line = new LineTest(box, () => this.#now)
     this.#check = new BoxCheck(parts, box, reader, {
       look: this.look,
       isWaiting: () => this.#gate.isWaiting,
@@ -191,15 +183,8 @@ export class Witness {
     const isReady = status?.phase === 'ready'
     if (isAnswered) this.#group = undefined
     else this.#start.keepsTries = false
-    // A majority that returns without signaling shows what a round trip shows, which a slow line may not complete.
-    if (isReady && !isAnswered && company.length > 0 && this.#lostAt !== never) this.#group = { state: 'answered' }
     if (status?.phase !== 'no-quorum') this.#lostAt = never
-    else if (this.#lostAt === never) {
-      this.#lostAt = this.#pingAt = now
-      connection.clock.after(doubtedAfter + 1, this.look)
-    }
-    const hearsMajority = !isDoubtful && this.#hearsMajority
-    this.#unheardAt = this.#lostAt === never || hearsMajority ? never : Math.min(this.#unheardAt, now)
+    else if (this.#lostAt === never) this.#lostAt = this.#pingAt = now
     if (isReady) this.#triedSince = never
     this.#wasReady ||= isReady
     const isFirstOnline = isReady && isAnswered && !this.#wasReadyOnline
@@ -209,21 +194,13 @@ export class Witness {
     const hasCalls = connection.isWanted || connection.predictions.isWaiting || this.#gate.wantsDraft
     const voters = peer.members.filter(({ role }) => role === 'voter')
     const needsDisk = peer.isIdle || (!connection.isVisible && connection.predictions.isWaiting)
-    // A slow line also costs its page the socket. A voter that signaling shows gets the same time for a probe.
-    const isUnprobed = ({ peerId, role, link }: MemberRecord): boolean =>
-      role === 'voter' && Boolean(link) && !found.shown.includes(peerId)
-    const mayBeSlow = this.#abroad.some(isUnprobed) && !(isOffline || needsDisk || connection.keepsCalls)
-    const forkAt = mayBeSlow && this.#unheardAt !== never ? this.#unheardAt + burstWithin : 0
-    const isActive = !peer.isIdle && (connection.isVisible || connection.isWaiting)
-    const isDialing = this.isCutOff && isActive && found.isAsking && !isAnswered
     return {
       ...{ now, isReady, isAnswered, state: this.#state, lostAt: this.#lostAt },
-      ...{ retryAt: Math.max(this.#retryAt, forkAt), pingAt: this.#pingAt, hasRoom: this.#start.hasRoom },
+      ...{ retryAt: this.#retryAt, pingAt: this.#pingAt, hasRoom: this.#start.hasRoom },
       pausedFor: before && !this.#isWaking ? elapsedAtMost(before, this.#lookedAt) : 0,
       knowsKeeper: knowsKeeper(found),
       ...{ isSilent, isOffline, changedAt, isAsking: Boolean(found.isAsking) },
-      doubtsLineUntil: isDialing ? this.#line.worksSince(changedAt) : changedAt,
-      hearsMajority,
+      hearsMajority: !isDoubtful && this.#hearsMajority,
       isUnsure: Boolean(found.isUnsure),
       isVisit: connection.keepsCalls,
       hasRead: !this.#awaitsVisit && (visit.stage === 'applied' || Boolean(error)),
@@ -234,7 +211,7 @@ export class Witness {
       needsOthers: this.#abroad.some(({ role }) => role === 'voter'),
       group: this.#group?.state ?? null,
       hasForked: status?.history !== this.#history || now < this.#retryAt,
-      isActive,
+      isActive: !peer.isIdle && (connection.isVisible || connection.isWaiting),
       wantsDraft: hasCalls || (!this.#wasReady && !peer.isIdle),
       // Until the worker runs, no look-up is under way that a founding could skip.
       mayFound: found.hasIdentity && this.#mayFound,
@@ -293,7 +270,7 @@ export class Witness {
 
   #ping(isDoubtful: boolean): void {
     this.#pingAt = this.#now + (this.isCutOff ? redialEvery : pingEvery)
-    this.#parts.links()?.ping(isDoubtful)
+    this.#parts.links()?.kick(isDoubtful)
   }
 
   #fork(step: 'fork' | 'found'): void {
@@ -312,11 +289,11 @@ export class Witness {
   /** A draft sends no probes. A page that turns out to be cut off during its probes may need no draft. */
   async #forkLog(): Promise<void> {
     const { peer, links } = this.#parts
-    const [{ changedAt }, unheardAt] = [this.#outage.look(), this.#unheardAt]
-    // Probes prove nothing if their socket was lost since then, or a majority was heard.
+    const { changedAt } = this.#outage.look()
+    // Probes that went out on a socket that was lost since then prove nothing.
     const isVoid = (): boolean => {
       const facts = this.#facts()
-      return this.isCutOff || facts.changedAt !== changedAt || this.#unheardAt !== unheardAt || awaitsElection(facts)
+      return this.isCutOff || facts.changedAt !== changedAt || awaitsElection(facts)
     }
     if (!this.isCutOff && ((await links()?.reasonAgainstFork()) || (await this.#followsBox(isVoid)) || isVoid())) return
     // A browser without a log drafts on the copy, if the box answers although signaling does not.

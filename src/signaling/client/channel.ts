@@ -19,6 +19,7 @@ import { ChannelRelay, type RelayListener } from './channel-relay.js'
 import {
   backOffMs,
   dialLimitMs,
+  dialMs,
   pingMs,
   pongLimitMs,
   probeLimitMs,
@@ -26,7 +27,6 @@ import {
   relaySilenceMs,
   replacedMs,
   stableMs,
-  stuckMsMax,
 } from './dial-times.js'
 import { SignalingOutbox } from './outbox.js'
 import type { ChannelPlatform, WebSocketLike } from './platform.js'
@@ -107,7 +107,6 @@ export class Channel {
   #socket: WebSocketLike | null = null
   /** Counts the dials, so that a token that arrives late opens nothing. */
   #dialNumber = 0
-  /** When the present dial has begun, or its socket has opened, ms. */
   #dialedAt = 0
   /**
    * One timer, whose meaning depends on the state. Dialing: the dial's time-out. Up: the next ping,
@@ -243,15 +242,15 @@ export class Channel {
 
   /** Like `kick`, for a socket that is suspected dead: it gets only a few round trips. */
   probe(): void {
-    // The line may have become slower, so a dial gets no less than its usual time, and later ones get more.
-    const stuckMs = Math.max(dialLimitMs(0, this.#rttMs), this.#failures < 2 ? 0 : stuckMsMax)
-    this.#check(stuckMs, probeLimitMs(this.#rttMs), this.#state === 'dialing' ? this.#failures + 1 : 0)
+    const limitMs = probeLimitMs(this.#rttMs)
+    // A dial takes five round trips. Before the first one has ended, their length is unknown.
+    this.#check(this.#serverId === undefined ? dialMs : 2 * limitMs, limitMs)
   }
 
-  #check(stuckAfterMs: number, pongWithinMs?: number, failures = 0): void {
+  #check(stuckAfterMs: number, pongWithinMs?: number): void {
     const isStuck = this.#state === 'dialing' && this.#platform.now() - this.#dialedAt >= stuckAfterMs
     if (this.#state === 'waiting' || isStuck) {
-      this.#failures = failures
+      this.#failures = 0
       this.#drop('waiting')
       this.#dial()
     } else if (this.#state === 'up') {
@@ -316,7 +315,9 @@ export class Channel {
 
   #dial(token = this.#identity.token): void {
     this.#state = 'dialing'
-    this.#startDialTime()
+    this.#dialedAt = this.#platform.now()
+    const limitMs = dialLimitMs(this.#failures, this.#rttMs)
+    this.#arm(limitMs, () => this.#fail(`did not answer within ${limitMs} ms`))
     this.#dialNumber += 1
     const dial = this.#dialNumber
     if (!token) {
@@ -334,12 +335,6 @@ export class Channel {
           if (dial === this.#dialNumber && this.#state === 'dialing') this.#fail(`no token: ${String(error)}`)
         },
       )
-  }
-
-  #startDialTime(): void {
-    this.#dialedAt = this.#platform.now()
-    const limitMs = dialLimitMs(this.#failures, this.#rttMs)
-    this.#arm(limitMs, () => this.#fail(`did not answer within ${limitMs} ms`))
   }
 
   #open(token: string | undefined): void {
@@ -372,8 +367,6 @@ export class Channel {
 
   #enter(token: string | undefined): void {
     const { room, peerId, browserId, incarnation } = this.#identity
-    // The socket is open, so the dial is not stuck.
-    this.#startDialTime()
     this.#outbox.reset()
     this.#askedAt = this.#platform.now()
     this.#send({

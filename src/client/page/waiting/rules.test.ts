@@ -6,7 +6,6 @@ const now = 100_000
 /** An active page of a pair, which is ready and reaches signaling. */
 const sound: WitnessFacts = {
   ...{ now, state: 'sure', pausedFor: 500, changedAt: 0, lostAt: Infinity, retryAt: 0, pingAt: now + 1, group: null },
-  doubtsLineUntil: 0,
   ...{ isAnswered: true, isReady: true, hasRead: true, isActive: true, hasRoom: true },
   ...{ hasCompany: true, hasVoters: true, needsOthers: true },
   ...{ knowsKeeper: false, isSilent: false, isUnsure: false, isVisit: false, isAsking: false, isOffline: false },
@@ -53,14 +52,10 @@ const table: [string, Partial<WitnessFacts>, string][] = [
   ['a write waits, and the old link is back', { ...cutOff, ...slow, wantsDraft: true }, 'is-cut-off: wait'],
   ['a sole voter writes', { ...cutOff, ...alone, isReady: true, wantsDraft: true }, 'is-cut-off: wait'],
   ['the room is new', { ...cutOff, wantsDraft: true, hasRoom: false, mayFound: true }, 'new-draft: found'],
+  ['a dial is silent', { ...cutOff, isAsking: true, pingAt: now, changedAt: now - 9_999 }, 'line-may-be-back: probe'],
   [
-    'a dial is silent',
-    { ...cutOff, isAsking: true, pingAt: now, doubtsLineUntil: now - 9_999 },
-    'line-may-be-back: probe',
-  ],
-  [
-    'the box has answered 10 s ago, so the line is slow',
-    { ...cutOff, isAsking: true, pingAt: now, doubtsLineUntil: now - 10_000 },
+    'dials were silent for 10 s',
+    { ...cutOff, isAsking: true, pingAt: now, changedAt: now - 10_000 },
     'is-cut-off: wait',
   ],
 

@@ -135,10 +135,10 @@ function passes({ isBehind, isReadTrusted, now, since }: VisitFacts): boolean {
 const groupWaits = 15_000
 /** The only voter writes on in a gap, so any fork would end its holds. It gets this much longer, ms: with the probes, a gap of 6 s and a dial. */
 const soleVoterWithin = 5_000
-/** A page replaces its silent dials for this long after `doubtsLineUntil`, ms: the default lease, and the longest such dial. */
+/** A page replaces its silent dials for this long after it has lost signaling, ms: the default lease. */
 const dialsOftenFor = 10_000
 /** The network hears of a lost majority this much later than these rules do, ms. It probes only the members that it doubts. */
-export const doubtedAfter = 100
+const doubtedAfter = 100
 
 /** A page whose mailbox has a witness, at all times (X9, X10). */
 export interface WitnessFacts {
@@ -165,8 +165,6 @@ export interface WitnessFacts {
   readonly changedAt: number
   /** A dial or a ping waits for its answer. */
   readonly isAsking: boolean
-  /** For an active page whose dial is silent: when its box has answered, and infinite before that. Otherwise `changedAt`. */
-  readonly doubtsLineUntil: number
   /** The browser knows that it has no network. */
   readonly isOffline: boolean
   /** A member in another browser is connected, and one of those votes. */
@@ -254,8 +252,8 @@ export function awaitsElection({ hearsMajority, lostAt, now }: WitnessFacts): bo
 }
 
 /** A dial into a gap stays silent for seconds after the line is back. */
-function isDialDue({ isAsking, doubtsLineUntil, pingAt, now }: WitnessFacts): boolean {
-  return isAsking && now < doubtsLineUntil + dialsOftenFor && now >= pingAt
+function isDialDue({ isAsking, changedAt, pingAt, now }: WitnessFacts): boolean {
+  return isAsking && now < changedAt + dialsOftenFor && now >= pingAt
 }
 
 /** Whether a page without signaling has no majority with another browser either. */
