@@ -332,7 +332,8 @@ describe('[X7][X10] a late pong is no outage', () => {
     expect([lock.signal.aborted, resets, results.flatMap(({ rejected }) => rejected)]).toEqual([false, [], []])
     // A follower's confirmation takes two round trips, so its lock is unsure between two of them: at 3 s, for about 1 s.
     await until(() => lock.state === 'held', trip > 3_000 ? 10_000 : 2_000)
-    await until(() => people.every((one) => savingOf(one) === 'saved'))
+    // On such a line both pages send. That takes four round trips, or eight if their copies cross.
+    await until(() => people.every((one) => savingOf(one) === 'saved'), 10 * trip)
   })
 })
 
