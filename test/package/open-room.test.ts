@@ -20,12 +20,17 @@ import { replicate } from 'comity/reducer'
 ${opening}
 const [input, seat] = [document.createElement('input'), document.createElement('p')]
 input.ariaLabel = 'Title'
+// The first value would replace what is typed before it.
+input.disabled = true
 document.body.replaceChildren(input, seat)
 input.onchange = async () => {
   await room.store.set('title', input.value)
   name(input.value)
 }
-room.store.observe('title').subscribe((found) => { input.value = found?.value ?? '' })
+room.store.observe('title').subscribe((found) => {
+  if (input.disabled || found) input.value = found?.value ?? ''
+  input.disabled = false
+})
 const seats = replicate(room, 'seats', {
   initial: [],
   reduce: (seats, _sit, { user }) => [...new Set([...seats, user])],
@@ -259,6 +264,7 @@ it.skipIf(!isInHistory('0.13.0'))(
     const makeRoom = async (text: string) => {
       const page = await visit(phone, `${url}#new`)
       await write(page, text)
+      await page.waitForFunction((text) => Object.values(localStorage).join().includes(text), text)
       await page.getByText('Seat').click()
       await shows(page, 'Seat 1 of 1')
       await expect(page).toHaveTitle('saved')
