@@ -1,6 +1,7 @@
 /** `comity/vite`: a plugin that gives a Vite app its server, and prepares its build. */
 import type { Plugin } from 'vite'
 import { commandHooks } from './command.js'
+import { configHooks } from './config.js'
 import { preloadHooks } from './preload.js'
 import { serverHooks } from './server.js'
 
@@ -22,7 +23,7 @@ export interface ComityPluginOptions {
  */
 export function comity(options: ComityPluginOptions = {}): Plugin {
   const { printCommand } = readOptions(options)
-  return { name: 'comity', ...serverHooks(), ...preloadHooks(), ...(printCommand && commandHooks()) }
+  return { name: 'comity', ...configHooks(), ...serverHooks(), ...preloadHooks(), ...(printCommand && commandHooks()) }
 }
 
 function readOptions(options: ComityPluginOptions): Required<ComityPluginOptions> {

@@ -2,15 +2,13 @@
 import type { Server } from 'node:http'
 import type { HttpServer, Plugin, ResolvedConfig } from 'vite'
 import { createSignalingServer } from '../signaling/server/server.js'
-import { hideMailboxes, mailboxFiles, prepareMailbox } from './mailbox-folder.js'
+import { hideMailboxes, prepareMailbox } from './mailbox-folder.js'
 
 /** The default of `openRoom` and of `comity serve`. Neither follows Vite's `base`. */
 const path = '/signal'
 
-export function serverHooks(): Pick<Plugin, 'config' | 'configureServer' | 'configurePreviewServer'> {
+export function serverHooks(): Pick<Plugin, 'configureServer' | 'configurePreviewServer'> {
   return {
-    // `watch: null` turns the watcher off, and an object would turn it on again.
-    config: ({ server }) => (server?.watch === null ? null : { server: { watch: { ignored: [mailboxFiles] } } }),
     async configureServer({ httpServer, middlewares, config }) {
       middlewares.use(hideMailboxes)
       // Middleware mode has none, and Vitest uses that mode.
