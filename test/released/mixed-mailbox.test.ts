@@ -273,6 +273,8 @@ describe.runIf(isInHistory('0.12.0'))("[F5][S19] a page of 0.12.0 at today's bar
     const { older, open, done } = await table('plain')
     const ann = await done((await open(present, 'ann')).joined)
     const ben = await done((await open(older, 'ben')).joined)
+    // Alone, she would raise the room's version.
+    await done(ben.ready)
     await expect(done(ann.barrier('other', lasting).wait())).rejects.toMatchObject({
       name: 'IncompatiblePeerError',
       message: expect.stringContaining('lasting: true needs machine version 8'),
