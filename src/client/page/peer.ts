@@ -605,16 +605,7 @@ export class PagePeer implements SharedRoom {
       }
     }
     this.#endThisLife()
-    if (failure?.details?.['reason'] === 'closed') void this.#enterIfStored(failure)
-    else void this.#enter()
-  }
-
-  /** A browser also closes its databases to clear them, and a new life would store the room again after that logout. */
-  async #enterIfStored(failure: Failure): Promise<void> {
-    const isStored = await this.platform.isStillStored?.(this.peerId)
-    if (this.#isClosed) return
-    if (!isStored) this.connection.fail(failure)
-    else if (!this.#life && !this.suspended) await this.#enter()
+    void this.#enter()
   }
 
   #sayGoodbye(): void {

@@ -50,8 +50,6 @@ export interface PagePlatform {
   readonly siteStorage: { readonly isPersisted: boolean; check(): Promise<unknown>; persist(): Promise<boolean> }
   /** When the browser last reported that it had deleted the site's databases, ms since 1970, or null. */
   storageLostAt?(): number | null
-  /** After the browser has closed a database: whether the one whose name ends like this can be opened again. Never rejects. */
-  isStillStored?(ending: string): Promise<boolean>
   /** Never returns the same text twice, on any page. */
   readonly randomAuthor: () => string
   /** Rejects with a `ComityError`. `ended` is aborted when the life ends. */
