@@ -1,7 +1,7 @@
 /**
  * This browser's rooms: a row of JSON for each in `localStorage`, so that two tabs cannot overwrite each other's list.
- * A new row has the key `NAME/SECRET`. The starters of 0.12.0 and 0.13.0 began each key with a constant, whatever their
- * room's name was. So a row is known by its form, and its secret tells to which name it belongs.
+ * A new row has the key `NAME/SECRET`. The starters of 0.12.0 and 0.13.0 began each key with a constant, also in a
+ * room of another name. So a row is known by its form, and its secret tells to which name it belongs.
  */
 import { RoomAuthError } from '../client/errors.js'
 import { roomAddress } from '../client/secret.js'

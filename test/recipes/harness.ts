@@ -27,7 +27,7 @@ export type Given = Readonly<Record<string, unknown>>
 /** The options of a room that has signaling and no mailbox. */
 export const withoutMailbox = { defaults: '2027-02' } as const
 
-/** The name of the room that the samples share, whatever name each passes to `openRoom`. */
+/** The name of the room that the samples share. The story ignores the name that a sample passes to `openRoom`. */
 export const guideRoom = 'stand-up'
 
 /** The four options, with which `openRoom` joins. */

@@ -136,7 +136,7 @@ export class Judge {
     this.#confirm(page, 'saved', screen, 'has logged out with ifSaved after')
   }
 
-  /** The page is closed or killed. Its writes up to that time count as `local`, whatever it has said. */
+  /** The page is closed or killed. Its writes up to that time count as `local`, also if the page has said `saving`. */
   ended(page: Witness, storedUpTo: number): void {
     for (const [work, maker] of this.#options.drafts ? this.#unsaved : []) {
       const madeAt = work.typedAt ?? work.doneAt ?? Number.POSITIVE_INFINITY
