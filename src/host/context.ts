@@ -36,6 +36,8 @@ export interface HostContext {
    * peer's links need (M5), or more if the link to the leader needs more.
    */
   readonly patience: number
+  /** The round trip to the nearest quorum, ms, if its links are very slow. Otherwise 0. */
+  readonly quorumTrip?: number
   /** The page's option `continueAfter`, ms (N6). */
   readonly continueAfter?: number | undefined
   /** The page has `partition: 'reopen'` and signaling (N12). Its residents have this too, but no `lookout`. */

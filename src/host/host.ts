@@ -48,6 +48,7 @@ export class Host {
         turns.run(() => {
           this.#parts.events.link(link, null)
           this.#parts.timing.trips.relinked(link.peerId)
+          this.#parts.timing.pacer.forget(link.peerId)
           wire.peers.up(link)
         }),
       frame: (link, lane, frame) => turns.gather(() => inbox.frame(link, lane, frame)),

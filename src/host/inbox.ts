@@ -81,7 +81,7 @@ export interface InboxParts {
   readonly housekeeping: Pick<Housekeeping, 'ping'>
   readonly admission: Pick<Admission, 'ask' | 'refused' | 'roomIsFull'>
   readonly leadership: Pick<Leadership, 'admit' | 'leases' | 'submit' | 'tick' | 'welcome'>
-  readonly timing: Pick<HostTiming, 'idle' | 'replied' | 'trips'>
+  readonly timing: Pick<HostTiming, 'idle' | 'pacer' | 'replied' | 'trips'>
   readonly context: Pick<HostContext, 'lookout'>
   /** True if this peer leads and may append to its log. */
   readonly isActingLeader: boolean
@@ -100,6 +100,7 @@ export class Inbox implements PeersListener {
     const received = wire.peers.receive(link, data)
     if (!received) return
     if (members.departures.heard(received.peer)) wire.refusals.count('departure')
+    this.#parts.timing.trips.heard(received.peer.peerId, this.#parts.turns.now.monotonic)
     for (const item of received.items) {
       this.item(received.peer, item)
       members.relay.receive(received.peer, item, lane, link.kind === 'peer-relay')
@@ -323,6 +324,7 @@ export class Inbox implements PeersListener {
     pageSide.page.membersChanged()
     timing.idle.noteActivity()
     timing.trips.forget(peerId)
+    timing.pacer.forget(peerId)
     raft.reportUnreachable(peerId)
     if (raft.leader !== peerId) return
     // A relay may still bring its heartbeats, but this host no longer waits as long for them as in

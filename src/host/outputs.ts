@@ -63,7 +63,7 @@ export interface OutputsParts {
   readonly history: Pick<OwnHistory, 'merge' | 'noticeSuccessor' | 'persisted' | 'written'>
   readonly page: Pick<PageSide, 'applied' | 'confirmed' | 'leaderChanged' | 'reconcile' | 'serve' | 'settle'>
   readonly absentParties: Late<AbsentParties>
-  readonly timing: Pick<HostTiming, 'idle' | 'sent' | 'settle'>
+  readonly timing: Pick<HostTiming, 'idle' | 'outgoing' | 'settle'>
   readonly context: Pick<HostContext, 'lookout'>
   /** True if this peer leads and may append to its log. */
   isActingLeader(): boolean
@@ -253,9 +253,9 @@ export class Outputs {
     if (this.#parts.context.lookout?.isLooking) return
     const { timing, peers, raft } = this.#parts
     const lane: Lane = message.type === 'snapshot' ? 'bulk' : 'control'
-    timing.sent(message)
+    const paced = timing.outgoing(message)
     // The core has to know which messages were lost.
     if (!peers.peer(message.to)) raft.reportUnreachable(message.to)
-    else peers.send(message.to, { type: 'raft', group: roomGroup, message }, lane)
+    else if (paced) peers.send(message.to, { type: 'raft', group: roomGroup, message: paced }, lane)
   }
 }

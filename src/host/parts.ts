@@ -500,6 +500,9 @@ export class HostParts {
       get patience() {
         return parts.timing.patience
       },
+      get quorumTrip() {
+        return parts.timing.quorumTrip
+      },
       continueAfter: this.options.continueAfter,
       reopens: this.options.reopens,
       largeStore: this.options.largeStore,

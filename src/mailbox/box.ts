@@ -149,6 +149,12 @@ export class Box {
     return copy !== undefined && (copy.needs.length === 0 || this.#opened.get(id)?.proof === 'sure')
   }
 
+  /** Resolves with true if the storage is reached, also if it refuses. Changes nothing. */
+  async answers(): Promise<boolean> {
+    const listed = this.#keys.then(({ box }) => this.#ground.storage.list(box))
+    return listed.then(Boolean, (error: MailboxError) => error.reason !== 'unreachable')
+  }
+
   /** Lists, and loads the copies that this browser lacks. `listed`: the list of a `put` just now. Rejects with `MailboxError`. */
   async read(listed?: readonly string[]): Promise<void> {
     this.#name = (await this.#keys).box

@@ -368,33 +368,34 @@ describe('[X10] a lone page decides on fresh data', () => {
     },
   )
 
-  it.each(['her lid is shut', 'her line is silent'])(
-    'a newcomer asks for her lock while %s, and goes on',
-    async (how) => {
-      const { ann, doubles, network, done, open, until } = await together(1)
-      const locks = [await done(ann.room.locks.acquire('plan'))]
-      await network.settle()
-      let mostHolders = 0
-      const device = doubles.internet.device(doubles.idOf('ann'))
-      doubles.world.check(() => {
-        const held = locks.filter(({ state }, i) => state === 'held' && !(i === 0 && device.isAsleep))
-        mostHolders = Math.max(mostHolders, held.length)
-      })
-      const setAway = (isAway: boolean) =>
-        how.includes('lid') ? doubles.setAsleep('ann', isAway) : doubles.setLine('ann', isAway ? 'silent' : 'up')
-      setAway(true)
-      const ben = await open('ben')
-      const asked = ben.room.locks.acquire('plan').then((lock) => locks.push(lock))
-      await until(() => ben.room.status === 'ready')
-      await network.advance(500)
-      setAway(false)
-      await network.advance(15_000)
-      // A sleeper keeps her session in the newcomer's fork. A page that has led meanwhile merges.
-      expect(locks.map(({ state }) => state)).toEqual(how.includes('lid') ? ['held'] : ['lost', 'held'])
-      await done(Promise.all([locks[0]?.release(), asked]))
-      expect(mostHolders).toBe(1)
-    },
-  )
+  it.each([
+    ['her lid is shut', 500, ['held']],
+    ['her line is silent', 500, ['held']],
+    ['her line stays silent', 12_000, ['lost', 'held']],
+  ])('a newcomer asks for her lock while %s, and goes on', async (how, more, states) => {
+    const { ann, doubles, network, done, open, until } = await together(1)
+    const locks = [await done(ann.room.locks.acquire('plan'))]
+    await network.settle()
+    let mostHolders = 0
+    const device = doubles.internet.device(doubles.idOf('ann'))
+    doubles.world.check(() => {
+      const held = locks.filter(({ state }, i) => state === 'held' && !(i === 0 && device.isAsleep))
+      mostHolders = Math.max(mostHolders, held.length)
+    })
+    const setAway = (isAway: boolean) =>
+      how.includes('lid') ? doubles.setAsleep('ann', isAway) : doubles.setLine('ann', isAway ? 'silent' : 'up')
+    setAway(true)
+    const ben = await open('ben')
+    const asked = ben.room.locks.acquire('plan').then((lock) => locks.push(lock))
+    await until(() => ben.room.status === 'ready')
+    await network.advance(more)
+    setAway(false)
+    await network.advance(15_000)
+    // She keeps her session in the newcomer's fork while its lease runs.
+    expect(locks.map(({ state }) => state)).toEqual(states)
+    await done(Promise.all([locks[0]?.release(), asked]))
+    expect(mostHolders).toBe(1)
+  })
 
   it('a loop of decisions lists the box once in 2 s at most, and its calls keep their order', async () => {
     const { ann, doubles, network, done, timeOf } = await together(1)

@@ -105,7 +105,9 @@ export class Opening implements VisitStart {
   /** As in `WitnessFacts`. */
   get lacksBox(): boolean {
     const waited = this.#now - (this.#triesSince ?? this.#now)
-    const isLacking = this.#reader.error ? this.#mayRecover : this.#box.listed === null
+    // The visit that follows the box's return lists it anew, and that list gets its own time.
+    const isListLate = this.#box.listed === null && !(this.#start && this.#now < this.#start.since + answerWithin)
+    const isLacking = this.#reader.error ? this.#mayRecover : isListLate
     return isLacking && waited >= answerWithin && waited < failingFor
   }
 

@@ -5,6 +5,7 @@
 import type { MailboxParts } from '../client/page/mailbox.js'
 import {
   awaitsElection,
+  doubtedAfter,
   failingFor,
   readAgainAfter,
   type WitnessFacts,
@@ -16,6 +17,7 @@ import { elapsedAtMost, type Instant, type Timer } from '../shared/instant.js'
 import type { Box } from './box.js'
 import { BoxCheck } from './box-check.js'
 import { DraftGate, ownFork } from './draft-gate.js'
+import { LineTest } from './line-test.js'
 import type { Opening } from './opening.js'
 import type { Outage } from './outage.js'
 import type { Reader } from './reader.js'
@@ -40,12 +42,15 @@ export class Witness {
   readonly #outage: Outage
   readonly #check: BoxCheck
   readonly #gate: DraftGate
+  readonly #line: LineTest
   #state: WitnessFacts['state'] = 'sure'
   #group: { state: 'asked' | 'answered' } | undefined
   /** The history in which the page was cut off. */
   #history: string | undefined
   /** The times are ms of monotonic time. */
   #lostAt = never
+  /** Since when the room has no quorum, and the page hears no majority either. */
+  #unheardAt = never
   #triedSince = never
   #retryAt = 0
   #pingAt = 0
@@ -70,6 +75,7 @@ export class Witness {
     this.#reader = reader
     this.#box = box
     this.#outage = outage
+    this.#line = new LineTest(box, () => this.#now)
     this.#check = new BoxCheck(parts, box, reader, {
       look: this.look,
       isWaiting: () => this.#gate.isWaiting,
@@ -183,8 +189,16 @@ export class Witness {
     const isReady = status?.phase === 'ready'
     if (isAnswered) this.#group = undefined
     else this.#start.keepsTries = false
+    // A majority that returns without signaling shows what a round trip shows, which a slow line may not complete.
+    if (isReady && !isAnswered && company.length > 0 && this.#lostAt !== never) this.#group = { state: 'answered' }
     if (status?.phase !== 'no-quorum') this.#lostAt = never
     else if (this.#lostAt === never) this.#lostAt = this.#pingAt = now
+    const hearsMajority = !isDoubtful && this.#hearsMajority
+    if (this.#lostAt === never || hearsMajority) this.#unheardAt = never
+    else if (this.#unheardAt === never) {
+      this.#unheardAt = now
+      connection.clock.after(doubtedAfter + 1, this.look)
+    }
     if (isReady) this.#triedSince = never
     this.#wasReady ||= isReady
     const isFirstOnline = isReady && isAnswered && !this.#wasReadyOnline
@@ -194,13 +208,17 @@ export class Witness {
     const hasCalls = connection.isWanted || connection.predictions.isWaiting || this.#gate.wantsDraft
     const voters = peer.members.filter(({ role }) => role === 'voter')
     const needsDisk = peer.isIdle || (!connection.isVisible && connection.predictions.isWaiting)
+    const isActive = !peer.isIdle && (connection.isVisible || connection.isWaiting)
+    const isDialing = this.isCutOff && isActive && found.isAsking && !isAnswered
     return {
       ...{ now, isReady, isAnswered, state: this.#state, lostAt: this.#lostAt },
       ...{ retryAt: this.#retryAt, pingAt: this.#pingAt, hasRoom: this.#start.hasRoom },
       pausedFor: before && !this.#isWaking ? elapsedAtMost(before, this.#lookedAt) : 0,
       knowsKeeper: knowsKeeper(found),
       ...{ isSilent, isOffline, changedAt, isAsking: Boolean(found.isAsking) },
-      hearsMajority: !isDoubtful && this.#hearsMajority,
+      doubtsLineUntil: isDialing ? this.#line.worksSince(changedAt) : changedAt,
+      hearsMajority,
+      unheardAt: hearsMajority ? this.#lostAt : this.#unheardAt,
       isUnsure: Boolean(found.isUnsure),
       isVisit: connection.keepsCalls,
       hasRead: !this.#awaitsVisit && (visit.stage === 'applied' || Boolean(error)),
@@ -211,7 +229,7 @@ export class Witness {
       needsOthers: this.#abroad.some(({ role }) => role === 'voter'),
       group: this.#group?.state ?? null,
       hasForked: status?.history !== this.#history || now < this.#retryAt,
-      isActive: !peer.isIdle && (connection.isVisible || connection.isWaiting),
+      isActive,
       wantsDraft: hasCalls || (!this.#wasReady && !peer.isIdle),
       // Until the worker runs, no look-up is under way that a founding could skip.
       mayFound: found.hasIdentity && this.#mayFound,
@@ -270,7 +288,7 @@ export class Witness {
 
   #ping(isDoubtful: boolean): void {
     this.#pingAt = this.#now + (this.isCutOff ? redialEvery : pingEvery)
-    this.#parts.links()?.kick(isDoubtful)
+    this.#parts.links()?.ping(isDoubtful)
   }
 
   #fork(step: 'fork' | 'found'): void {
@@ -289,11 +307,11 @@ export class Witness {
   /** A draft sends no probes. A page that turns out to be cut off during its probes may need no draft. */
   async #forkLog(): Promise<void> {
     const { peer, links } = this.#parts
-    const { changedAt } = this.#outage.look()
-    // Probes that went out on a socket that was lost since then prove nothing.
+    const [{ changedAt }, unheardAt] = [this.#outage.look(), this.#unheardAt]
+    // Probes prove nothing if their socket was lost since then, or a majority was heard.
     const isVoid = (): boolean => {
       const facts = this.#facts()
-      return this.isCutOff || facts.changedAt !== changedAt || awaitsElection(facts)
+      return this.isCutOff || facts.changedAt !== changedAt || this.#unheardAt !== unheardAt || awaitsElection(facts)
     }
     if (!this.isCutOff && ((await links()?.reasonAgainstFork()) || (await this.#followsBox(isVoid)) || isVoid())) return
     // A browser without a log drafts on the copy, if the box answers although signaling does not.

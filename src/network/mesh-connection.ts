@@ -74,6 +74,8 @@ export class MeshConnection {
   readonly connectionId: string
   readonly options: ConnectionOptions
   readonly #pending: Signal[] = []
+  /** The `performance.now()` at which the attempt began. */
+  readonly begunAt: number = performance.now()
   #state: 'connecting' | 'connected' | 'suspect' | 'closed' = 'connecting'
   #peer: WebRtcPeer | undefined
   #timer: { cancel(): void }

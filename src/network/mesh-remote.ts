@@ -23,6 +23,12 @@ export const redialMsMax = 120_000
  * when the peers first learn of each other.
  */
 const firstWantMs = 300
+/**
+ * After an attempt that took this long, ms, the older connection stays for as long again, up to `overlapMsMax`. The new
+ * channels need two more round trips until they carry a link, and on a slow line that silence would fork the room (X9).
+ */
+const slowAttemptMs = 3_000
+const overlapMsMax = 15_000
 
 export type RemoteState = 'connecting' | 'connected' | 'closed'
 
@@ -53,8 +59,8 @@ export interface RemoteOptions {
 export class MeshRemote {
   readonly #options: RemoteOptions
   /**
-   * At most one is connecting and one connected. A suspect one stays until another one is
-   * connected.
+   * The oldest comes first. At most one is connecting. One that was connected stays until a newer one has
+   * replaced it.
    */
   readonly #connections = new Map<string, MeshConnection>()
   /** Connections whose end has been reported, and which are not closed yet. */
@@ -277,13 +283,18 @@ export class MeshRemote {
   #onConnectionState(connection: MeshConnection): void {
     if (connection.state === 'connected') {
       this.findings = new IceFindings()
-      for (const other of [...this.#connections.values()]) {
-        // A present attempt continues. Both sides must choose the same connection, and the newest
-        // is the one that both know.
-        if (other !== connection && other.state !== 'connecting') this.#retire(other, 'lost')
-      }
+      const tookMs = performance.now() - connection.begunAt
+      if (tookMs < slowAttemptMs) this.#replaceOlder(connection)
+      else this.#options.timers.after(Math.min(tookMs, overlapMsMax), () => this.#replaceOlder(connection))
     } else this.#options.events.onSuspect()
     this.ensure()
+  }
+
+  /** A present attempt continues. Both sides must choose the same connection, and the newest is the one that both know. */
+  #replaceOlder(connection: MeshConnection): void {
+    const all = [...this.#connections.values()]
+    for (const other of all.slice(0, Math.max(0, all.indexOf(connection))))
+      if (other.state !== 'connecting') this.#retire(other, 'lost')
   }
 
   #all(state: MeshConnection['state']): MeshConnection[] {

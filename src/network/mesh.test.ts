@@ -371,10 +371,27 @@ describe('mesh', () => {
     expect([count(), mesh.isSound('b')]).toEqual([2, false])
     await advance(90_000)
     expect(peer(0).connection.isClosed).toBe(false)
+    mesh.kick()
+    await advance(0)
     peer(-1).connection.become('connected')
     mesh.doubt('b')
     await advance(250)
     expect([peer(0).connection.isClosed, mesh.isSound('b')]).toEqual([true, true])
+  })
+
+  it('[X9] keeps the older connection for as long as a slow attempt has taken, and the newer one for good', async () => {
+    const { mesh } = await dialed()
+    peer(0).connection.become('connected')
+    await advance(6_000)
+    mesh.doubt('b')
+    await advance(9_000)
+    peer(1).connection.become('connected')
+    mesh.trust('b')
+    const closed = () => [peer(0).connection.isClosed, peer(1).connection.isClosed]
+    await advance(8_900)
+    expect(closed()).toEqual([false, false])
+    await advance(500)
+    expect(closed()).toEqual([true, false])
   })
 
   it('stops dialing a silent peer that is heard again', async () => {

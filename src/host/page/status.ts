@@ -20,6 +20,8 @@ import type { HostOptions } from '../options.js'
 const noQuorumAfter = 1_500
 /** Least patience in election time-outs of this peer's links, since one election may fail (M5). */
 const noQuorumElections = 2
+/** A congested link delivers once in a round trip. It may be silent for this many, which leaves room for a late burst. */
+const silentTrips = 1.5
 /** The page gets new round trip times this often, ms. */
 const refreshEvery = 1_000
 
@@ -172,13 +174,21 @@ export class RoomStatus {
       return certain || this.#wasReady ? 'ready' : 'joining'
     }
     const member = raft.configuration.voters.length > 0
-    const patience = Math.max(noQuorumAfter, Math.min(continueAfter, noQuorumElections * this.#context.patience))
+    const silence = this.#usualSilence()
+    const patience = Math.max(silence, Math.min(continueAfter, noQuorumElections * this.#context.patience))
     if (elapsedAtMost(this.#quorumSeenAt, now) >= (member ? patience : foundAnewAfter)) return 'no-quorum'
     // N6: after stalls or over slow links, the core notices a silent leader late.
-    const isHeard = (peerId: string): number => Number(peers.silenceOf(peerId) < continueAfter)
+    const isHeard = (peerId: string): number =>
+      Number(peers.silenceOf(peerId) < continueAfter + silence - noQuorumAfter)
     if (member && lookout && !reopens && !lookout.expectsQuorum && !quorumValue(raft.configuration, isHeard))
       return 'no-quorum'
     return this.#wasReady ? (this.#status?.phase ?? 'ready') : 'joining'
+  }
+
+  /** How long a working link may be silent, ms. With a witness, a longer silence leads to a fork (X9). */
+  #usualSilence(): number {
+    const { mail, quorumTrip = 0 } = this.#context
+    return Math.max(noQuorumAfter, mail?.witness ? silentTrips * quorumTrip : 0)
   }
 
   /**
@@ -188,7 +198,7 @@ export class RoomStatus {
   #missing(): string[] {
     const { raft, peers, self } = this.#context
     return votersOf(raft.configuration).filter(
-      (peerId) => peerId !== self.peerId && !peers.isReachable(peerId, noQuorumAfter),
+      (peerId) => peerId !== self.peerId && !peers.isReachable(peerId, this.#usualSilence()),
     )
   }
 

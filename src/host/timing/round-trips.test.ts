@@ -11,3 +11,31 @@ it('[M5] does not count the time until a new link as a round trip', () => {
   }
   expect(moved.need('bob')).toBe(steady.need('bob'))
 })
+
+/** Bob has answered in 50 ms, and was pinged again at 1,000. */
+function pinged(): RoundTrips {
+  const trips = new RoundTrips()
+  trips.sent('bob', 'ping', 0, 0)
+  trips.answered('bob', 'ping', 0, 50)
+  trips.sent('bob', 'ping', 1_000, 1_000)
+  return trips
+}
+
+it('[M5] knows a slow link before its first late answer, and until a prompt one', () => {
+  const trips = pinged()
+  for (const now of [2_500, 3_000]) trips.heard('bob', now)
+  expect([trips.lag('bob'), trips.need('bob')]).toEqual([2_000, 6_000])
+  trips.answered('bob', 'ping', 1_000, 4_000)
+  expect(trips.lag('bob')).toBe(2_000)
+  trips.sent('bob', 'ping', 4_000, 4_000)
+  trips.answered('bob', 'ping', 4_000, 4_050)
+  expect(trips.need('bob')).toBeLessThan(300)
+})
+
+it('[M5] does not take a peer that thaws for a slow link', () => {
+  const trips = pinged()
+  for (const now of [4_000, 4_010, 4_020]) trips.heard('bob', now)
+  trips.answered('bob', 'ping', 1_000, 4_020)
+  expect(trips.lag('bob')).toBe(0)
+  expect(trips.need('bob')).toBeLessThan(300)
+})

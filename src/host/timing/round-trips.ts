@@ -4,12 +4,26 @@ import type { PeerId } from '../../raft/entry.js'
 const gain = 1 / 8
 const spreadGain = 1 / 4
 /**
- * An answer that took longer than this, ms, came from a frozen peer and tells nothing about the
- * link. It is not waited for either.
+ * An answer after a longer silence, ms, came from a frozen peer and tells nothing about the link. It is not waited
+ * for either. A link that is only slow answers earlier messages meanwhile, and its samples count as this much at most.
  */
 const sampleMax = 5_000
 
+/** An answer is late after this long, ms. On a faster line the estimate adapts before a queue forms. */
+export const lateAfter = 1_200
+/** A peer that thaws answers all that has waited within this time, ms. */
+const thawWithin = 200
+
 type Kind = 'beat' | 'ping'
+
+/** The times are ms. `heardAt`: the sending, or the last answer to an earlier message. */
+interface Timed {
+  readonly key: number
+  readonly at: number
+  heardAt: number
+  /** When the peer was first heard although the answer was late. */
+  lateAt?: number
+}
 
 interface Estimate {
   smoothed: number
@@ -26,26 +40,40 @@ interface Estimate {
  * timed at a time, so that a peer that thaws and answers a hundred at once gives one sample.
  */
 export class RoundTrips {
-  readonly #timed = new Map<PeerId, Map<Kind, { readonly key: number; readonly at: number }>>()
+  readonly #timed = new Map<PeerId, Map<Kind, Timed>>()
   readonly #estimates = new Map<PeerId, Estimate>()
+  readonly #lags = new Map<PeerId, number>()
 
   /** A message of that kind is sent. `key` grows with each. */
   sent(peerId: PeerId, kind: Kind, key: number, now: number): void {
-    const timed = this.#timed.get(peerId) ?? new Map<Kind, { key: number; at: number }>()
+    const timed = this.#timed.get(peerId) ?? new Map<Kind, Timed>()
     const before = timed.get(kind)
     // A smaller key belongs to another term, so the message that is being timed will never be
     // answered.
-    if (before && key > before.key && now - before.at < sampleMax) return
-    timed.set(kind, { key, at: now })
+    if (before && key > before.key && now - before.heardAt < sampleMax) return
+    timed.set(kind, { key, at: now, heardAt: now })
     this.#timed.set(peerId, timed)
+  }
+
+  /** A frame has come. A peer that keeps sending while its pong is late is not frozen, so its link is slow. */
+  heard(peerId: PeerId, now: number): void {
+    const ping = this.#timed.get(peerId)?.get('ping')
+    if (!ping || now - ping.at < lateAfter) return
+    ping.lateAt ??= now
+    if (now - ping.lateAt > thawWithin)
+      this.#lags.set(peerId, Math.min(sampleMax, Math.max(this.lag(peerId), now - ping.at)))
   }
 
   /** The message with that key, or a later one, was answered. */
   answered(peerId: PeerId, kind: Kind, key: number, now: number): void {
     const timed = this.#timed.get(peerId)?.get(kind)
-    if (!timed || key < timed.key) return
+    if (!timed) return
+    const isThere = now - timed.heardAt < sampleMax
+    if (isThere) timed.heardAt = now
+    if (key < timed.key) return
     this.#timed.get(peerId)?.delete(kind)
-    if (now - timed.at < sampleMax) this.#learn(peerId, Math.max(0, now - timed.at))
+    if (kind === 'ping' && now - timed.at < lateAfter) this.#lags.delete(peerId)
+    if (isThere) this.#learn(peerId, Math.min(sampleMax, Math.max(0, now - timed.at)))
   }
 
   /**
@@ -60,6 +88,7 @@ export class RoundTrips {
   forget(peerId: PeerId): void {
     this.#timed.delete(peerId)
     this.#estimates.delete(peerId)
+    this.#lags.delete(peerId)
   }
 
   /**
@@ -68,7 +97,12 @@ export class RoundTrips {
    */
   need(peerId: PeerId): number | null {
     const estimate = this.#estimates.get(peerId)
-    return estimate ? 3 * estimate.smoothed + 4 * estimate.spread : null
+    return estimate ? Math.max(3 * estimate.smoothed + 4 * estimate.spread, 3 * this.lag(peerId)) : null
+  }
+
+  /** The round trip to that peer, ms, if it is above `lateAfter`. Otherwise 0. It is known before the first late answer. */
+  lag(peerId: PeerId): number {
+    return this.#lags.get(peerId) ?? 0
   }
 
   #learn(peerId: PeerId, raw: number): void {

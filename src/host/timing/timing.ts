@@ -7,9 +7,11 @@ import { defaultSettings } from '../../machine/settings.js'
 import type { PeerId } from '../../raft/entry.js'
 import type { Message, MessageOf } from '../../raft/message.js'
 import type { RaftTiming } from '../../raft/options.js'
+import { quorumValue } from '../../raft/quorum.js'
 import type { HostContext } from '../context.js'
 import { startRound } from '../leader/session-leases.js'
 import { turnsOf } from '../wire/pings.js'
+import { BeatPacer } from './beat-pacer.js'
 import { Idle, type IdleOptions } from './idle.js'
 import { RoundTrips } from './round-trips.js'
 import { scaled, TimeOuts } from './time-outs.js'
@@ -20,6 +22,7 @@ const reviewEvery = 50
 export class HostTiming {
   readonly idle: Idle
   readonly trips = new RoundTrips()
+  readonly pacer = new BeatPacer()
   readonly #context: HostContext
   readonly #timeOuts: TimeOuts
   #awake: RaftTiming
@@ -44,12 +47,24 @@ export class HostTiming {
     return Math.max(this.#awake.electionTicksMax, (leader === null ? null : this.trips.need(leader)) ?? 0)
   }
 
-  sent(message: Message): void {
-    if (message.type === 'heartbeat') this.trips.sent(message.to, 'beat', message.round, this.#now)
+  /** See `HostContext.quorumTrip`. */
+  get quorumTrip(): number {
+    const { configuration } = this.#context.raft
+    if (configuration.voters.length === 0) return 0
+    return -quorumValue(configuration, (peerId) => -this.trips.lag(peerId))
+  }
+
+  /** Returns the core's message as it is to be sent, or null. */
+  outgoing(message: Message): Message | null {
+    if (message.type !== 'heartbeat') return message
+    const beat = this.pacer.pace(message, this.#now)
+    if (beat) this.trips.sent(beat.to, 'beat', beat.round, this.#now)
+    return beat
   }
 
   replied(message: MessageOf<'heartbeatReply'>): void {
     this.trips.answered(message.from, 'beat', message.round, this.#now)
+    this.pacer.replied(message, this.#now)
     this.idle.replied(message)
   }
 

@@ -119,6 +119,30 @@ describe('back-off', () => {
     expect(platform.last.dialedAt).toBe(platform.now())
   })
 
+  it('replaces a silent dial at a probe after 5 s, and each later one after 10 s', () => {
+    const { platform, client } = start()
+    platform.last.enter()
+    platform.advance(stableMs)
+    client.probe()
+    for (let passed = 0; passed < 60_000; passed += 100) {
+      if (client.isAsking) client.probe()
+      platform.advance(100)
+    }
+    const times = platform.sockets.slice(1).map(({ dialedAt }) => dialedAt)
+    const lengths = times.slice(1).map((time, i) => Math.round((time - (times[i] ?? 0)) / 1_000))
+    expect(lengths).toEqual([5, 10, 10, 10, 10, 10])
+  })
+
+  it('gives a dial its time anew when its socket opens', () => {
+    const { platform, client, types } = start()
+    platform.advance(dialMs - 500)
+    platform.last.open()
+    platform.advance(1_500)
+    client.probe()
+    platform.last.receive(entered)
+    expect([types(), platform.sockets.length]).toEqual([['up'], 1])
+  })
+
   it('reports a failure once: after four dials, or after 15 s of silence', () => {
     const quick = start()
     for (let dial = 0; dial < 4; dial += 1) {

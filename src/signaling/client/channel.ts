@@ -13,13 +13,13 @@ import {
   parseServerMessage,
   type Refusal,
   type ServerMessage,
+  type SignalingPeer,
   signalingVersion,
 } from '../protocol.js'
 import { ChannelRelay, type RelayListener } from './channel-relay.js'
 import {
   backOffMs,
   dialLimitMs,
-  dialMs,
   pingMs,
   pongLimitMs,
   probeLimitMs,
@@ -27,6 +27,7 @@ import {
   relaySilenceMs,
   replacedMs,
   stableMs,
+  stuckMsMax,
 } from './dial-times.js'
 import { SignalingOutbox } from './outbox.js'
 import type { ChannelPlatform, WebSocketLike } from './platform.js'
@@ -91,6 +92,17 @@ const refused = {
   fault: 'server-error',
 } as const satisfies Record<string, Refusal>
 
+type Entered = Extract<ServerMessage, { type: 'entered' }>
+
+/** A socket that has missed its pong, and what the channel knew on it. */
+interface Overdue {
+  readonly socket: WebSocketLike
+  readonly entered: Entered
+  readonly ownId: string | null
+  /** A later socket has sent its `enter`. */
+  isReplaced?: true
+}
+
 type State = 'idle' | 'dialing' | 'up' | 'waiting' | 'stopped'
 
 export class Channel {
@@ -105,8 +117,13 @@ export class Channel {
   #state: State = 'idle'
   /** Null unless dialing or up. Events of any other socket are outdated and ignored. */
   #socket: WebSocketLike | null = null
+  /** It stays open until a dial has entered, since the line may only be slow. A dial takes five round trips, and its pong one. */
+  #overdue: Overdue | undefined
+  /** The server's answer to the last `enter`. */
+  #entered: Entered | undefined
   /** Counts the dials, so that a token that arrives late opens nothing. */
   #dialNumber = 0
+  /** When the present dial has begun, or its socket has opened, ms. */
   #dialedAt = 0
   /**
    * One timer, whose meaning depends on the state. Dialing: the dial's time-out. Up: the next ping,
@@ -116,8 +133,8 @@ export class Channel {
   #cancelWait = () => {}
   /** Set from a ping until the next frame, ms. A `kick` meanwhile must not extend this deadline. */
   #pongDueAt: number | null = null
-  /** When the last `enter` or ping was sent, and how long the last answer took, ms. */
-  #askedAt = 0
+  /** When the `enter` or the oldest ping without an answer was sent, and how long the last answer took, ms. */
+  #askedAt: number | null = null
   #rttMs = 0
   #upSince = 0
   #failures = 0
@@ -242,15 +259,15 @@ export class Channel {
 
   /** Like `kick`, for a socket that is suspected dead: it gets only a few round trips. */
   probe(): void {
-    const limitMs = probeLimitMs(this.#rttMs)
-    // A dial takes five round trips. Before the first one has ended, their length is unknown.
-    this.#check(this.#serverId === undefined ? dialMs : 2 * limitMs, limitMs)
+    // The line may have become slower, so a dial gets no less than its usual time, and later ones get more.
+    const stuckMs = Math.max(dialLimitMs(0, this.#rttMs), this.#failures < 2 ? 0 : stuckMsMax)
+    this.#check(stuckMs, probeLimitMs(this.#rttMs), this.#state === 'dialing' ? this.#failures + 1 : 0)
   }
 
-  #check(stuckAfterMs: number, pongWithinMs?: number): void {
+  #check(stuckAfterMs: number, pongWithinMs?: number, failures = 0): void {
     const isStuck = this.#state === 'dialing' && this.#platform.now() - this.#dialedAt >= stuckAfterMs
     if (this.#state === 'waiting' || isStuck) {
-      this.#failures = 0
+      this.#failures = failures
       this.#drop('waiting')
       this.#dial()
     } else if (this.#state === 'up') {
@@ -287,6 +304,7 @@ export class Channel {
     if (!this.up && !this.stopped && this.#lastRefusal === null && this.#authorizing.length === 0) return false
     return new Promise((resolve) => {
       this.#authorizing.push(resolve)
+      this.#closeOverdue()
       this.#redial(() => token)
     })
   }
@@ -315,9 +333,7 @@ export class Channel {
 
   #dial(token = this.#identity.token): void {
     this.#state = 'dialing'
-    this.#dialedAt = this.#platform.now()
-    const limitMs = dialLimitMs(this.#failures, this.#rttMs)
-    this.#arm(limitMs, () => this.#fail(`did not answer within ${limitMs} ms`))
+    this.#startDialTime()
     this.#dialNumber += 1
     const dial = this.#dialNumber
     if (!token) {
@@ -337,6 +353,12 @@ export class Channel {
       )
   }
 
+  #startDialTime(): void {
+    this.#dialedAt = this.#platform.now()
+    const limitMs = dialLimitMs(this.#failures, this.#rttMs)
+    this.#arm(limitMs, () => this.#fail(`did not answer within ${limitMs} ms`))
+  }
+
   #open(token: string | undefined): void {
     let socket: WebSocketLike
     try {
@@ -348,14 +370,17 @@ export class Channel {
     }
     this.#socket = socket
     socket.binaryType = 'arraybuffer'
-    socket.onalive = () => {
-      if (socket === this.#socket && this.up) this.#expectSilence()
+    socket.onalive = (isPong) => {
+      if (socket !== this.#socket || !this.up) return
+      this.#expectSilence()
+      if (isPong) this.#measure()
     }
     socket.addEventListener('open', () => {
       if (socket === this.#socket) this.#enter(token)
     })
     socket.addEventListener('message', ({ data }) => {
       if (socket === this.#socket) this.#onFrame(data)
+      else if (socket === this.#overdue?.socket) this.#onLateFrame(this.#overdue, data)
     })
     socket.addEventListener('close', ({ code, reason }) => {
       if (socket === this.#socket) this.#fail(`closed with ${code}${reason ? ` (${reason})` : ''}`)
@@ -367,6 +392,9 @@ export class Channel {
 
   #enter(token: string | undefined): void {
     const { room, peerId, browserId, incarnation } = this.#identity
+    // The socket is open, so the dial is not stuck.
+    this.#startDialTime()
+    if (this.#overdue) this.#overdue.isReplaced = true
     this.#outbox.reset()
     this.#askedAt = this.#platform.now()
     this.#send({
@@ -408,15 +436,41 @@ export class Channel {
     else this.#fail(`sent ${message.type} before entered`)
   }
 
-  #onEntered(message: Extract<ServerMessage, { type: 'entered' }>): void {
+  /** A late pong brings its socket back, unless the server has a newer one or has told news that this channel has missed. */
+  #onLateFrame({ socket, entered, ownId, isReplaced }: Overdue, data: unknown): void {
+    const parsed = typeof data === 'string' ? parseServerMessage(data) : null
+    const type = parsed?.ok && parsed.message.type
+    if (!parsed || type === 'signal') return
+    if (type !== 'pong' || isReplaced) {
+      this.#closeOverdue()
+      return
+    }
+    this.#overdue = undefined
+    this.#drop('dialing')
+    this.#dialNumber += 1
+    this.#socket = socket
+    this.#ownId = ownId
+    this.#onEntered(entered)
+    // That round trip may include a gap.
+    if (this.up) this.#ping()
+  }
+
+  #closeOverdue(code: number = closeCodes.lost): void {
+    this.#overdue?.socket.close(code)
+    this.#overdue = undefined
+  }
+
+  #onEntered(message: Entered): void {
     if (this.#state !== 'dialing') {
       this.#fail('sent entered twice')
       return
     }
     this.#state = 'up'
+    this.#entered = message
+    this.#closeOverdue()
     this.#endAuthorizing(false)
     this.#upSince = this.#platform.now()
-    this.#rttMs = this.#upSince - this.#askedAt
+    this.#measure()
     this.#ice = message.ice
     this.#serverId = message.serverId
     this.#heldId = message.roomId
@@ -478,8 +532,13 @@ export class Channel {
         this.#ice = message.ice
         break
       case 'pong':
-        this.#rttMs = this.#platform.now() - this.#askedAt
+        this.#measure()
     }
+  }
+
+  #measure(): void {
+    if (this.#askedAt !== null) this.#rttMs = this.#platform.now() - this.#askedAt
+    this.#askedAt = null
   }
 
   #onError(code: string, text: string, max = 0): void {
@@ -503,11 +562,28 @@ export class Channel {
     const now = this.#platform.now()
     if (this.#pongDueAt !== null && this.#pongDueAt <= now + withinMs) return
     this.#pongDueAt = now + withinMs
-    this.#askedAt = now
-    this.#arm(withinMs, () => this.#fail(`did not answer a ping within ${Math.round(withinMs)} ms`))
+    this.#askedAt ??= now
+    this.#arm(withinMs, () => {
+      this.#setAside()
+      this.#fail(`did not answer a ping within ${Math.round(withinMs)} ms`)
+    })
     // Bypasses the outbox: behind the frames that wait there, a ping would be late and the server
     // would seem dead.
     this.#write(JSON.stringify({ type: 'ping' } satisfies ClientMessage))
+  }
+
+  /** Not a socket that relays links, since their other ends would not notice the packets that are dropped meanwhile. */
+  #setAside(): void {
+    const [socket, last] = [this.#socket, this.#entered]
+    if (!socket?.doubt || !last || this.#relay?.isInUse) return
+    const peers = [...this.#peers].map(([peerId, browserId]): SignalingPeer => {
+      return { peerId, browserId, ...(this.routeTo(peerId) ? { relays: true } : {}) }
+    })
+    const unsureMs = Math.max(0, (this.unsureUntil ?? 0) - this.#platform.now())
+    const entered = { ...last, peers, unsureMs, roomId: this.#heldId, ...(this.#ice && { ice: this.#ice }) }
+    this.#overdue = { socket, entered, ownId: this.#ownId }
+    this.#socket = null
+    socket.doubt()
   }
 
   /** Gives up the socket, waits and dials again. `refusal` is the code that the server gave. */
@@ -530,7 +606,10 @@ export class Channel {
     const lostPeers = this.up ? [...this.#peers.keys()] : null
     const socket = this.#socket
     this.#state = state
-    if (state === 'stopped') this.#endAuthorizing(true)
+    if (state === 'stopped') {
+      this.#endAuthorizing(true)
+      this.#closeOverdue(closeCodes.normal)
+    }
     this.#socket = null
     this.#cancelTimer()
     this.#endWait()

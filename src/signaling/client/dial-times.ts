@@ -18,6 +18,11 @@ export const replacedMs = 1_000
 export const dialMs = 5_000
 export const dialMsMax = 60_000
 /**
+ * Once two dials have failed, a probe replaces a dial that is silent for this long, ms. TCP repeats its first segment after 1, 3
+ * and 7 s, and then not for 8 s. With shorter dials Chromium soon begins to delay them.
+ */
+export const stuckMsMax = 10_000
+/**
  * A founding waits this long for servers that are not reached, and then goes on without them, ms. It
  * is the time of one dial, covers a quick restart, and leaves time for a claim (N7) within 10 s.
  */

@@ -6,7 +6,9 @@ export interface WebSocketLike {
   /** True if the server is in this process, so that the socket cannot break unnoticed. */
   readonly isLocal?: boolean
   /** Only a stream of a shared socket calls it: a frame for another room has shown that the server is alive. */
-  onalive?: () => void
+  onalive?: (isPong: boolean) => void
+  /** Its pong is overdue: it stays open, and the next dial needs another socket. A socket without this is closed instead. */
+  doubt?(): void
   send(data: string | Uint8Array<ArrayBuffer>): void
   close(code?: number, reason?: string): void
   addEventListener(type: 'open' | 'error', listener: () => void): void

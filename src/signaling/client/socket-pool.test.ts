@@ -111,9 +111,55 @@ describe('on a shared socket', () => {
     const { socket, sockets, rooms, advance, ups } = await createSharingPage()
     rooms[1]?.kick()
     await advance(pongMs)
-    expect([socket.closedWith, ...ups()]).toEqual([closeCodes.lost, false, false, false])
+    expect(ups()).toEqual([false, false, false])
     await advance(backOffMinMs)
     expect(sockets).toHaveLength(2)
+    const next = sockets[1] as TextSocket
+    next.open()
+    next.receiveText(writeControl({ type: 'shared', rooms: 32 }))
+    await advance(0)
+    for (const number of ['', 1, 2]) next.receiveText(`${number}${entered}`)
+    expect([sockets.length, socket.closedWith, ...ups()]).toEqual([2, closeCodes.lost, true, true, true])
+  })
+
+  /** The first room has missed its pong, and the page dials. The server has shown Bob. */
+  async function overdue() {
+    const page = await createSharingPage()
+    page.socket.receiveText('{"type":"peer-entered","peerId":"bob","browserId":"his"}')
+    page.rooms[0]?.kick()
+    await page.advance(pongMs)
+    await page.advance(backOffMinMs)
+    return { ...page, next: page.sockets[1] as TextSocket }
+  }
+
+  it('[X10] a late pong brings its socket back, with the peers that it has shown', async () => {
+    const { socket, rooms, ups } = await overdue()
+    socket.receiveText('{"type":"signal","from":"bob","data":"missed"}')
+    socket.receiveText(pongFrame)
+    expect([socket.closedWith, ups()[0]]).toEqual([undefined, true])
+    expect(rooms[0]?.events.all.at(-1)).toMatchObject({ type: 'up', peers: [{ peerId: 'bob', browserId: 'his' }] })
+  })
+
+  it('[X10] a late pong does not count after news that the room has missed', async () => {
+    const { socket, ups } = await overdue()
+    socket.receiveText('{"type":"peer-left","peerId":"bob"}')
+    socket.receiveText(pongFrame)
+    expect([socket.closedWith, ups()[0]]).toEqual([closeCodes.lost, false])
+  })
+
+  it('[X10] a late pong does not count once a newer socket has asked to enter', async () => {
+    const { socket, next, advance, ups } = await overdue()
+    next.open()
+    next.receiveText(writeControl({ type: 'shared', rooms: 32 }))
+    await advance(0)
+    socket.receiveText(pongFrame)
+    expect([socket.closedWith, ups()[0]]).toEqual([closeCodes.lost, false])
+  })
+
+  it('a room that is left closes its overdue socket too', async () => {
+    const { socket, rooms } = await overdue()
+    rooms[0]?.close()
+    expect(socket.closedWith).toBe(closeCodes.normal)
   })
 
   it.each([

@@ -21,6 +21,8 @@ type Sent = Parameters<WebSocketLike['send']>[0]
 /** The refusals with which a server turns a whole socket away. They hold for every room that waits for it. */
 const socketRefusals: readonly string[] = ['origin', 'address-full', 'server-full'] satisfies Refusal[]
 
+const silence = 'the server did not answer'
+
 export class SocketPool {
   readonly #dial: (url: string) => WebSocketLike
   readonly #sockets = new Set<PooledSocket>()
@@ -67,7 +69,7 @@ export class SocketPool {
 }
 
 class Stream implements WebSocketLike {
-  onalive?: () => void
+  onalive?: (isPong: boolean) => void
   /** Null once the stream has ended. */
   socket: PooledSocket | null = null
   /** Given with the first frame, since the server takes new numbers only in rising order. */
@@ -88,6 +90,10 @@ class Stream implements WebSocketLike {
     const { socket } = this
     this.socket = null
     socket?.remove(this, code)
+  }
+
+  doubt(): void {
+    this.socket?.doubt(this)
   }
 
   fire(type: 'open' | 'message' | 'close', event?: object): void {
@@ -117,6 +123,8 @@ class PooledSocket {
   #state: 'asking' | 'shared' | 'plain' | 'ended' = 'asking'
   #roomsMax = 1
   #nextNumber = 0
+  /** A ping is overdue, so new streams need another socket. */
+  #isDoubted = false
   /** The stream whose ping is under way. That ping serves all streams. */
   #pinging: { readonly stream: Stream; readonly wantsPong: boolean } | null = null
 
@@ -136,6 +144,7 @@ class PooledSocket {
 
   get hasPlace(): boolean {
     if (this.#state !== 'shared') return this.#state === 'asking'
+    if (this.#isDoubted) return false
     return this.#streams.size < this.#roomsMax && this.#nextNumber + this.#streams.size < streamMax
   }
 
@@ -170,6 +179,14 @@ class PooledSocket {
     } else if (stream.number !== null) {
       this.#write(writeStreamFrame(stream.number, writeControl({ type: 'close', code, reason: '' })))
     }
+  }
+
+  /** Only that stream waits for the pong. The others dial again at once. */
+  doubt(stream: Stream): void {
+    this.#isDoubted = true
+    for (const other of this.#streams) if (other !== stream) other.end(closeCodes.lost, silence)
+    this.#streams.clear()
+    this.#streams.add(stream)
   }
 
   #ping(stream: Stream, wantsPong: boolean): void {
@@ -209,12 +226,13 @@ class PooledSocket {
     // the next ping of every room, so that an idle page sends one for all.
     const isPong = data === pongFrame
     for (const stream of this.#streams) {
-      if (isPong || stream.isUnanswered) stream.onalive?.()
+      if (isPong || stream.isUnanswered) stream.onalive?.(isPong)
       stream.isUnanswered = false
     }
     if (isPong) {
       const pinging = this.#pinging
       this.#pinging = null
+      this.#isDoubted = false
       if (pinging?.wantsPong && pinging.stream.socket === this) pinging.stream.fire('message', { data })
     } else if (typeof data === 'string' || data instanceof ArrayBuffer) this.#deliver(data)
   }
@@ -243,7 +261,7 @@ class PooledSocket {
   }
 
   #close(code: number): void {
-    this.#end(closeCodes.lost, 'the server did not answer')
+    this.#end(closeCodes.lost, silence)
     this.#socket.close(code)
   }
 

@@ -55,7 +55,7 @@ export function overSocket(caller: Caller, links: PageLinks, ...opening: Paramet
       peer?.reconnect()
     },
   })
-  const probe = (): void => socket.probe()
+  const probe = (): void => socket.client.probe()
   const silence = new SilenceWatch({ doubt: probe, trust: () => {} }, probe)
   const unlisten = connection.listen({ status: (status) => silence.setStatus(status) })
   const { registrar } = links
@@ -75,9 +75,12 @@ export function overSocket(caller: Caller, links: PageLinks, ...opening: Paramet
           socket.works && !other.thread.isFrozen && !other.thread.isBlocked && asked.includes(other.peer.peerId),
       )
     const member = (): OpenPage | undefined => answering().find((other) => other.peer.members.length > 0)
-    await page.sleep(4 * internet.latency)
-    if (!member() && answering().length < asked.length)
-      await page.sleep(connection.keepsCalls ? replyWithin.atVisit : replyWithin.later)
+    const within = connection.keepsCalls ? replyWithin.atVisit : replyWithin.later
+    const lag = socket.device.lag + Math.max(0, ...answering().map((one) => internet.device(one.browser.id).lag))
+    const isLate = lag > 0 && 4 * internet.latency + 2 * lag > within
+    await page.sleep(isLate ? within : 4 * internet.latency + 2 * lag)
+    if (isLate) return null
+    if (!member() && answering().length < asked.length) await page.sleep(within)
     const found = member()?.peer.peerId
     return found ? `the member ${found} is online, so the room is not recovered` : null
   }
@@ -85,7 +88,7 @@ export function overSocket(caller: Caller, links: PageLinks, ...opening: Paramet
   return {
     ...links,
     get peers() {
-      const { isUp, shown, isUnsure, isAsking } = socket
+      const [{ isUp, shown }, { isUnsure, isAsking }] = [socket, socket.client]
       return { ...links.peers, shown, answer: isUp ? ('server' as const) : undefined, isUnsure, isAsking }
     },
     registrar: registrar && {
@@ -97,8 +100,12 @@ export function overSocket(caller: Caller, links: PageLinks, ...opening: Paramet
         goodbyes.filter((one) => one.link !== 'signaling' || (socket.works && present().some(is(one.peerId)))),
       ),
     reasonAgainstFork: () => (internet.isRealisticIn(stage) ? reasonAgainstFork() : links.reasonAgainstFork()),
-    beginAgain: () => socket.isUp || socket.kick(),
-    kick: (hasSlept) => (hasSlept ? socket.probe() : socket.kick()),
+    beginAgain: () => socket.isUp || socket.client.kick(),
+    kick: (hasSlept) => {
+      if (hasSlept) probe()
+      socket.client.kick()
+    },
+    ping: (isDoubtful) => (isDoubtful ? probe() : socket.client.kick()),
     setMembers: (members, now) => {
       linked = now
       silence.setMembers(members)

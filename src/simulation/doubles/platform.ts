@@ -170,6 +170,7 @@ export class SimPlatform implements PagePlatform {
       // Simulated pages send no signals, so a peer without a link never answers.
       reasonAgainstFork: async () => null,
       kick: () => {},
+      ping: () => {},
       setMembers: (members) => seat?.setMembers(members),
       close: () => seat?.close(),
     }

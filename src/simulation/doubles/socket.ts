@@ -1,10 +1,9 @@
-/** The signaling client of one life of a page. It dials, pings and backs off at the times of `signaling/client/channel.ts`. */
-import type { Timer } from '../../shared/instant.js'
-import { firstDials, firstDialsMs } from '../../signaling/client/client.js'
-import { backOffMs, dialLimitMs, pingMs, pongLimitMs, probeLimitMs } from '../../signaling/client/dial-times.js'
+/** The signaling of one life of a page: the product's client, over the sockets of `connection.ts`. */
+import { SignalingClient } from '../../signaling/client/client.js'
+import { closeCodes } from '../../signaling/protocol.js'
+import { SimConnection } from './connection.js'
 import type { SimDevice } from './device.js'
 import type { ServerSeat, SimInternet } from './internet.js'
-import type { Prng } from './prng.js'
 import type { Thread } from './thread.js'
 
 export interface SocketOwner {
@@ -24,9 +23,6 @@ export interface SocketOwner {
   online(): void
 }
 
-/** A dial takes so many round trips: TCP, TLS, the upgrade and `enter`. */
-const dialTrips = 5
-
 export class SimSocket {
   readonly room: object
   readonly browserId: string
@@ -34,55 +30,60 @@ export class SimSocket {
   readonly page: Thread
   readonly worker: Thread
   readonly device: SimDevice
+  /** It dials, pings and backs off. The list of peers, signals and the room's id do not pass through it. */
+  readonly client: SignalingClient
   readonly #internet: SimInternet
   readonly #owner: SocketOwner
-  readonly #prng: Prng
   readonly #waiting: (() => void)[] = []
-  /** Set while the page takes its socket for open. */
-  #seat: ServerSeat | null = null
+  /** Those that the client has not closed: one that has missed its pong, and that of the last dial. */
+  #connections: readonly SimConnection[] = []
   /** What the page last heard of the others. */
   #heard: readonly string[] = []
-  /** The end of a dial, the next dial, the next ping, or the missing pong. */
-  #timer: Timer | null = null
-  /** Set until the first dial has succeeded, or the page was told of the failures. */
-  #firstTimer: Timer | null = null
-  #failures = 0
-  /** The times are ms of the page's monotonic time. */
-  #dialedAt: number | null = null
-  #pongDueAt: number | null = null
-  #upSince = 0
-  /** The round trip of the last answer, ms. */
-  #rttMs = 0
-  #unsureUntil = Number.NEGATIVE_INFINITY
 
   constructor(internet: SimInternet, owner: SocketOwner) {
+    const { room, browserId, peerId, page, worker } = owner
     this.#internet = internet
     this.#owner = owner
-    this.room = owner.room
-    this.browserId = owner.browserId
-    this.peerId = owner.peerId
-    this.page = owner.page
-    this.worker = owner.worker
-    this.device = internet.device(owner.browserId)
-    this.#prng = internet.world.prng.fork(`socket ${owner.worker.name}`)
+    this.room = room
+    this.browserId = browserId
+    this.peerId = peerId
+    this.page = page
+    this.worker = worker
+    this.device = internet.device(browserId)
+    const prng = internet.world.prng.fork(`socket ${worker.name}`)
+    let isInstant = !internet.isRealisticIn(room) && internet.serves(browserId)
+    this.client = new SignalingClient({
+      ...{ urls: ['wss://signal.test'], room: 'room', peerId: 'peer', browserId: 'browser' },
+      now: () => page.now.monotonic,
+      random: () => prng.fraction(),
+      setTimer: (run, ms) => page.clock.after(ms, run).cancel,
+      createSocket: () => {
+        const connection = new SimConnection(internet, this)
+        this.#connections = [...this.#connections.filter(({ isClosed }) => !isClosed), connection]
+        if (!isInstant) connection.dial()
+        return connection
+      },
+      onAnswer: () => {
+        this.#answerWaiting()
+        if (!isInstant) owner.answered()
+      },
+      onEvent: ({ type }) => type === 'failed' && owner.failed(),
+    })
     internet.sockets.add(this)
-    owner.worker.onDeath(() => this.close(false))
-    if (!internet.isRealisticIn(this.room) && internet.serves(this.browserId)) this.#enter()
-    else {
-      this.#firstTimer = this.page.clock.after(firstDialsMs, () => this.#failFirst())
-      this.#dial()
-    }
+    worker.onDeath(() => this.close(false))
+    this.client.connect()
+    if (isInstant) this.#connections[0]?.openAtOnce()
+    isInstant = false
   }
 
   /** What the page believes. */
   get isUp(): boolean {
-    return this.#seat !== null
+    return this.client.up
   }
 
   /** Whether messages really pass. */
   get works(): boolean {
-    const seat = this.#seat
-    return seat !== null && !seat.isAbandoned && this.#internet.seats.has(seat) && this.device.isConnected
+    return this.isUp && this.#connections.some(({ works }) => works)
   }
 
   /** As in `Surroundings`. A dead socket keeps its last list. */
@@ -91,12 +92,7 @@ export class SimSocket {
   }
 
   get isUnsure(): boolean {
-    return this.#now < this.#unsureUntil
-  }
-
-  /** As in `Surroundings`. */
-  get isAsking(): boolean {
-    return (this.#dialedAt ?? this.#pongDueAt) !== null
+    return this.client.isUnsure
   }
 
   /** Asks now, or as soon as the socket works. */
@@ -104,21 +100,10 @@ export class SimSocket {
     return this.works ? question() : new Promise((resolve) => this.#waiting.push(() => resolve(question())))
   }
 
-  /** Dials now, or pings. */
-  kick(): void {
-    this.#check(dialLimitMs(0, this.#rttMs), pongLimitMs(this.#rttMs))
-  }
-
-  /** Like `kick`, for a socket that is suspected dead. */
-  probe(): void {
-    const limit = probeLimitMs(this.#rttMs)
-    this.#check(this.#rttMs > 0 ? 2 * limit : Math.max(dialLimitMs(0), 2 * probeLimitMs(this.#trip)), limit)
-  }
-
   close(isGoodbye: boolean): void {
     if (!this.#internet.sockets.delete(this)) return
-    this.#firstTimer?.cancel()
-    this.#drop(isGoodbye)
+    if (!isGoodbye) for (const connection of this.#connections) connection.close(closeCodes.lost)
+    this.client.close()
   }
 
   online(): void {
@@ -130,115 +115,17 @@ export class SimSocket {
     if (this.works) this.#heard = this.#owner.listed()
   }
 
-  /** Called after the internet has changed. A sound socket has no timer, since its pings change nothing. */
+  /** Called after the internet has changed. */
   followLine(): void {
-    const seat = this.#seat
-    if (!seat) return
-    if (this.works && this.#pongDueAt !== null) this.#answerPing(this.#pongDueAt - this.#now)
+    for (const connection of this.#connections) connection.followLine()
     if (this.works) this.#answerWaiting()
-    else if (this.device.line === 'offline') this.#failIn(0, seat)
-    else if (!this.#timer)
-      this.#arm(pingMs - ((this.#now - this.#upSince) % pingMs), () => this.#ping(pongLimitMs(this.#rttMs)))
   }
 
   closedByServer(seat: ServerSeat): void {
-    this.#failIn(this.#internet.latency, seat)
-  }
-
-  #failIn(ms: number, seat: ServerSeat): void {
-    this.page.post(ms, 'socket closes', () => this.#seat === seat && this.#fail())
-  }
-
-  #check(stuckAfter: number, pongWithin: number): void {
-    if (!this.#internet.sockets.has(this)) return
-    if (this.isUp) this.#ping(pongWithin)
-    else if (this.#dialedAt === null || this.#now - this.#dialedAt >= stuckAfter) {
-      this.#failures = 0
-      this.#dial()
-    }
-  }
-
-  #ping(within: number): void {
-    if (this.#answerPing(within) || (this.#pongDueAt !== null && this.#pongDueAt <= this.#now + within)) return
-    this.#pongDueAt = this.#now + within
-    this.#arm(within, () => this.#fail())
-  }
-
-  /** A pong that would come within that many ms comes at once, so that a sound socket costs no events. */
-  #answerPing(within: number): boolean {
-    if (!this.works || (this.device.lag > 0 && this.#trip >= within)) return false
-    this.#timer?.cancel()
-    this.#timer = this.#pongDueAt = null
-    this.#rttMs = this.#trip
-    return true
-  }
-
-  #dial(): void {
-    const [takes, limit] = [dialTrips * this.#trip, dialLimitMs(this.#failures, this.#rttMs)]
-    const isTooSlow = this.device.lag > 0 && takes > limit
-    this.#dialedAt = this.#now
-    this.#arm(this.device.line === 'offline' ? 0 : isTooSlow ? limit : takes, () => {
-      if (isTooSlow) this.#fail()
-      else if (this.#internet.serves(this.browserId)) {
-        this.#enter()
-        this.#owner.answered()
-      } else if (this.device.line === 'silent') this.#arm(limit - takes, () => this.#fail())
-      else this.#fail()
-    })
-  }
-
-  #enter(): void {
-    const { seat, unsureMs } = this.#internet.enter(this)
-    this.#seat = seat
-    this.#upSince = this.#now
-    this.#rttMs = this.#trip
-    this.#unsureUntil = this.#now + unsureMs
-    this.#failures = 0
-    this.#firstTimer?.cancel()
-    this.#dialedAt = this.#firstTimer = null
-    this.#answerWaiting()
+    this.#connections.find((connection) => connection.seat === seat)?.breakIn(this.#internet.latency)
   }
 
   #answerWaiting(): void {
     for (const ask of this.#waiting.splice(0)) ask()
-  }
-
-  #fail(): void {
-    this.#drop(false)
-    this.#arm(backOffMs(this.#failures++, this.#prng.fraction()), () => this.#dial())
-    if (this.#failures >= firstDials) this.#failFirst()
-  }
-
-  #failFirst(): void {
-    if (!this.#firstTimer) return
-    this.#firstTimer.cancel()
-    this.#firstTimer = null
-    this.#owner.failed()
-  }
-
-  #drop(isGoodbye: boolean): void {
-    const [seat, isHeard] = [this.#seat, this.works]
-    this.#timer?.cancel()
-    this.#seat = this.#timer = this.#dialedAt = this.#pongDueAt = null
-    if (!seat) return
-    seat.isAbandoned = true
-    if (isHeard) this.#internet.leave(seat, isGoodbye)
-  }
-
-  #arm(ms: number, run: () => void): void {
-    this.#timer?.cancel()
-    this.#timer = this.page.clock.after(ms, () => {
-      this.#timer = null
-      run()
-    })
-  }
-
-  /** To the server and back, ms. */
-  get #trip(): number {
-    return 2 * (this.#internet.latency + this.device.lag)
-  }
-
-  get #now(): number {
-    return this.page.now.monotonic
   }
 }

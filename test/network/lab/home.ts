@@ -28,8 +28,8 @@ export interface Home {
   plug(): void
   /** Gives the router another public address, which the browser cannot see. */
   renumber(): void
-  /** Changes networks, as from Wi-Fi to mobile. Returns `Date.now()` of the moment when the first was gone. */
-  move(gapMs?: number): Promise<number>
+  /** Changes networks, as from Wi-Fi to mobile. `changes`: how the second line differs. Returns `Date.now()` of the moment when the first was gone. */
+  move(gapMs?: number, changes?: Line): Promise<number>
   /** Opens a page with storage of its own, so a browser of its own to a room. Default: the lab's page. */
   page(path?: string): Promise<HomePage>
   /** Starts a Firefox beside the Chromium, with the lab's page. */
@@ -58,10 +58,10 @@ export async function createHome(around: Surroundings, name: string, options: Ro
     unplug: () => router.unplug(),
     plug: () => router.plug(),
     renumber: () => router.renumber(),
-    async move(gapMs = 0) {
+    async move(gapMs = 0, changes = {}) {
       const next = await newRouter()
       next.firewall(firewall)
-      next.line(line)
+      next.line(Object.assign(line, changes))
       router.unplug()
       const at = Date.now()
       router = next

@@ -1,5 +1,6 @@
 /** The lab's page. It notes what an application is told, and as `rtc` and `ws` what only the browser knows. */
 import { type JoinOptions, join, type Lock, type Room } from '../../../src/index.js'
+import { mailbox } from '../../../src/mailbox/index.js'
 import { createPairing } from '../../../src/pairing/index.js'
 import { replicate } from '../../../src/reducer/index.js'
 
@@ -10,8 +11,8 @@ export interface Seen {
   readonly text: string
 }
 
-/** They reach the page as JSON. */
-export type EnterOptions = Partial<JoinOptions>
+/** They reach the page as JSON. So `mailbox` is its URL. Such a room also notes its debug log. */
+export type EnterOptions = Partial<Omit<JoinOptions, 'mailbox'>> & { readonly mailbox?: string }
 
 export interface Entered {
   readonly ms: number
@@ -42,8 +43,9 @@ class LabPage {
     this.seen.push({ at: Date.now(), kind, text })
   }
 
-  async enter(name: string, given: EnterOptions, limitMs: number): Promise<Entered> {
-    const options = { signaling: `wss://${location.host}/signal`, ...given }
+  async enter(name: string, { mailbox: url, ...given }: EnterOptions, limitMs: number): Promise<Entered> {
+    const mail = url && { mailbox: mailbox(url), debug: (line: string) => this.note('debug', line) }
+    const options = { signaling: `wss://${location.host}/signal`, ...mail, ...given }
     const began = Date.now()
     this.note('join', name)
     const joined = join(name, { ...options, onWaiting: (why) => this.note('waiting', JSON.stringify(why)) }).then(

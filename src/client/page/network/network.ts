@@ -225,9 +225,18 @@ export class PageNetwork {
 
   /** The network may work again, so tries all connections at once. `hasSlept`: a socket may be dead, and look open. */
   kick(hasSlept = false): void {
-    if (hasSlept) this.#pingSignaling()
+    if (hasSlept) {
+      this.#pingSignaling()
+      this.#unreached.woke(() => this.#wanted.filter((peerId) => !this.#isHeard(peerId) || !this.#mesh.isSound(peerId)))
+    }
     this.#signaling?.kick()
     this.#mesh.kick()
+  }
+
+  /** Asks only signaling. Repeated kicks would replace each attempt to connect before a slow line can answer it. */
+  ping(isDoubtful: boolean): void {
+    if (isDoubtful) this.#pingSignaling()
+    else this.#signaling?.kick()
   }
 
   setMembers(members: readonly MemberRecord[], linked: readonly string[]): void {

@@ -68,7 +68,7 @@ export class ServerAdmission {
     }
     this.#socket = socket
     socket.binaryType = 'arraybuffer'
-    socket.onalive = () => guarded.onalive?.()
+    socket.onalive = (isPong) => guarded.onalive?.(isPong)
     socket.addEventListener('message', ({ data }) => socket === this.#socket && this.#receive(data))
     return guarded
   }

@@ -152,4 +152,20 @@ describe('[N3] a new history', () => {
     vi.advanceTimersByTime(2_000)
     expect(await found).toBe(expected)
   })
+
+  it.each([
+    ['does not wait for a sleeping member whose offer has waited in the socket', 0, null, 'silent'],
+    ['waits for a slow member that answers an attempt later', 1_500, 'other', 'connecting'],
+  ])('after a sleep, %s', async (_title, offerAfter, expected, state) => {
+    const [a, b] = pair()
+    b.is.deaf = true
+    a.unreached.woke(() => ['other'])
+    vi.advanceTimersByTime(offerAfter)
+    b.is.negotiating = true
+    vi.advanceTimersByTime(3_000 - offerAfter)
+    expect(a.unreached.stateOf('other')).toBe(state)
+    const found = a.unreached.findMember(['other'], 1_000)
+    vi.advanceTimersByTime(1_000)
+    expect(await found).toBe(expected)
+  })
 })

@@ -22,6 +22,8 @@ const looksForIce = 4
 const replyWithin = 2_000
 /** An unreached member counts for this long after signaling has lost it, ms: its page may be reloading. */
 const returnWithin = 5_000
+/** The signals that have waited in the socket of a sleeping page arrive within this time, ms, or it is given up. */
+const backlogWithin = 1_000
 
 /** Why no connection to a peer comes up. */
 export interface Obstacle {
@@ -60,6 +62,8 @@ export class Unreached {
   /** The last member whose outage has ended, and the `performance.now()` until which it counts. */
   #expected = { peerId: '', until: 0 }
   #timer: { cancel(): void } | null = null
+  /** The peers whose attempt may date from this page's sleep. Null while signals of that time still arrive. */
+  #stale: Set<string> | null = new Set()
 
   constructor(options: UnreachedOptions) {
     this.#options = options
@@ -78,7 +82,7 @@ export class Unreached {
   stateOf(peerId: string): 'connecting' | 'failing' | 'silent' | null {
     const { looks = 0, isThere, obstacle } = this.#outages.get(peerId) ?? {}
     if (obstacle) return isThere || obstacle.cause !== 'no-answer' ? 'failing' : 'silent'
-    if (isThere || this.#options.mesh.isAnswering(peerId)) return 'connecting'
+    if (isThere || this.#isAnswering(peerId)) return 'connecting'
     return looks >= silentAt ? 'silent' : null
   }
 
@@ -88,6 +92,7 @@ export class Unreached {
     for (const [peerId, { reply }] of this.#outages) {
       if (peers.includes(peerId)) continue
       this.#outages.delete(peerId)
+      this.#stale?.delete(peerId)
       if (reply?.hasRoom) this.#expected = { peerId, until: performance.now() + returnWithin }
     }
     for (const peerId of peers) if (!this.#outages.has(peerId)) this.#outages.set(peerId, { looks: 0, hasPair: false })
@@ -108,6 +113,18 @@ export class Unreached {
       for (const listener of this.#listeners) listener(from, message.hasRoom)
     }
     return true
+  }
+
+  /**
+   * The page may have slept. An offer that has waited in its socket does not show that its sender is still awake. A
+   * peer that really answers so soon answers a probe in time too. `peers`: those that this page dials.
+   */
+  woke(peers: () => readonly string[]): void {
+    const { mesh, timers } = this.#options
+    this.#stale = null
+    timers.after(backlogWithin, () => {
+      this.#stale = new Set(peers().filter((peerId) => mesh.isAnswering(peerId)))
+    })
   }
 
   /** A link reaches these peers, so none of them is expected back. */
@@ -135,7 +152,7 @@ export class Unreached {
         else if (silent.size === 0) end(null)
       }
       const timer = timers.after(Math.min(within, replyWithin), () =>
-        end(unproven().find((id) => mesh.isAnswering(id)) ?? null),
+        end(unproven().find((id) => this.#isAnswering(id)) ?? null),
       )
       this.#listeners.add(listener)
       for (const peerId of silent) sendSignal(peerId, probeText())
@@ -145,6 +162,10 @@ export class Unreached {
   close(): void {
     this.#timer?.cancel()
     this.#timer = null
+  }
+
+  #isAnswering(peerId: string): boolean {
+    return this.#stale?.has(peerId) === false && this.#options.mesh.isAnswering(peerId)
   }
 
   #look(): void {
@@ -163,7 +184,7 @@ export class Unreached {
     }
     if (!findings || (outage.obstacle && outage.obstacle.cause !== 'no-answer')) return
     outage.looks += 1
-    outage.isThere ||= mesh.isAnswering(peerId)
+    outage.isThere ||= this.#isAnswering(peerId)
     if (findings.hasPair && !outage.hasPair) outage.looks = Math.min(outage.looks, tellAt - looksForIce)
     outage.hasPair = findings.hasPair
     if (outage.looks % askEvery === 0) sendSignal(peerId, probeText())

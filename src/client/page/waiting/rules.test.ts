@@ -6,6 +6,7 @@ const now = 100_000
 /** An active page of a pair, which is ready and reaches signaling. */
 const sound: WitnessFacts = {
   ...{ now, state: 'sure', pausedFor: 500, changedAt: 0, lostAt: Infinity, retryAt: 0, pingAt: now + 1, group: null },
+  doubtsLineUntil: 0,
   ...{ isAnswered: true, isReady: true, hasRead: true, isActive: true, hasRoom: true },
   ...{ hasCompany: true, hasVoters: true, needsOthers: true },
   ...{ knowsKeeper: false, isSilent: false, isUnsure: false, isVisit: false, isAsking: false, isOffline: false },
@@ -39,6 +40,7 @@ const table: [string, Partial<WitnessFacts>, string][] = [
   ['the only voter is silent', { ...lost, followsSoleVoter: true, lostAt: now - 4_999 }, 'voter-may-be-back: wait'],
   ['the voters hear each other', { ...lost, ...slow }, 'slow-line: wait'],
   ['they do so without signaling', { ...lost, ...slow, ...silent }, 'at-rest: wait'],
+  ['they have just fallen silent too', { ...lost, unheardAt: now }, 'none'],
   ['they have elected no leader for 15 s', { ...lost, ...slow, lostAt: now - 15_000 }, 'majority-gone: fork'],
 
   ['a pair has lost signaling', silent, 'only-server-gone: ask-group'],
@@ -52,10 +54,14 @@ const table: [string, Partial<WitnessFacts>, string][] = [
   ['a write waits, and the old link is back', { ...cutOff, ...slow, wantsDraft: true }, 'is-cut-off: wait'],
   ['a sole voter writes', { ...cutOff, ...alone, isReady: true, wantsDraft: true }, 'is-cut-off: wait'],
   ['the room is new', { ...cutOff, wantsDraft: true, hasRoom: false, mayFound: true }, 'new-draft: found'],
-  ['a dial is silent', { ...cutOff, isAsking: true, pingAt: now, changedAt: now - 9_999 }, 'line-may-be-back: probe'],
   [
-    'dials were silent for 10 s',
-    { ...cutOff, isAsking: true, pingAt: now, changedAt: now - 10_000 },
+    'a dial is silent',
+    { ...cutOff, isAsking: true, pingAt: now, doubtsLineUntil: now - 9_999 },
+    'line-may-be-back: probe',
+  ],
+  [
+    'the box has answered 10 s ago, so the line is slow',
+    { ...cutOff, isAsking: true, pingAt: now, doubtsLineUntil: now - 10_000 },
     'is-cut-off: wait',
   ],
 
@@ -72,7 +78,8 @@ const table: [string, Partial<WitnessFacts>, string][] = [
 
 describe('[X9][X10] witnessRules', () => {
   it.each(table)('%s', (_, facts, expected) => {
-    const rule = witnessRules.find(({ when }) => when({ ...sound, ...facts }))
+    const unheardAt = facts.unheardAt ?? facts.lostAt ?? Infinity
+    const rule = witnessRules.find(({ when }) => when({ ...sound, unheardAt, ...facts }))
     expect(rule ? `${rule.name}: ${rule.step}` : 'none').toBe(expected)
   })
 

@@ -135,10 +135,10 @@ function passes({ isBehind, isReadTrusted, now, since }: VisitFacts): boolean {
 const groupWaits = 15_000
 /** The only voter writes on in a gap, so any fork would end its holds. It gets this much longer, ms: with the probes, a gap of 6 s and a dial. */
 const soleVoterWithin = 5_000
-/** A page replaces its silent dials for this long after it has lost signaling, ms: the default lease. */
+/** A page replaces its silent dials for this long after `doubtsLineUntil`, ms: the default lease, and the longest such dial. */
 const dialsOftenFor = 10_000
 /** The network hears of a lost majority this much later than these rules do, ms. It probes only the members that it doubts. */
-const doubtedAfter = 100
+export const doubtedAfter = 100
 
 /** A page whose mailbox has a witness, at all times (X9, X10). */
 export interface WitnessFacts {
@@ -161,10 +161,14 @@ export interface WitnessFacts {
   readonly lostAt: number
   /** The room has no quorum, although this page hears a majority of the voters. */
   readonly hearsMajority: boolean
+  /** Since when this page has heard no majority either. Otherwise `lostAt`. */
+  readonly unheardAt: number
   /** When signaling's answers have last begun or ceased. */
   readonly changedAt: number
   /** A dial or a ping waits for its answer. */
   readonly isAsking: boolean
+  /** For an active page whose dial is silent: when its box has answered, and infinite before that. Otherwise `changedAt`. */
+  readonly doubtsLineUntil: number
   /** The browser knows that it has no network. */
   readonly isOffline: boolean
   /** A member in another browser is connected, and one of those votes. */
@@ -237,7 +241,7 @@ export const witnessRules: readonly Rule<WitnessFacts, WitnessStep>[] = [
   { name: 'at-start', when: (f) => f.isVisit || f.isUnsure, step: 'wait' },
   { name: 'others-may-be-back', when: (f) => f.now < f.changedAt + answerWithin, step: 'wait' },
   { name: 'voter-may-be-back', when: (f) => f.followsSoleVoter && f.now < f.lostAt + soleVoterWithin, step: 'wait' },
-  { name: 'majority-gone', when: (f) => f.now >= Math.max(f.retryAt, f.lostAt + doubtedAfter), step: 'fork' },
+  { name: 'majority-gone', when: (f) => f.now >= Math.max(f.retryAt, f.unheardAt + doubtedAfter), step: 'fork' },
 ]
 
 function mayDraft(facts: WitnessFacts): boolean {
@@ -252,8 +256,8 @@ export function awaitsElection({ hearsMajority, lostAt, now }: WitnessFacts): bo
 }
 
 /** A dial into a gap stays silent for seconds after the line is back. */
-function isDialDue({ isAsking, changedAt, pingAt, now }: WitnessFacts): boolean {
-  return isAsking && now < changedAt + dialsOftenFor && now >= pingAt
+function isDialDue({ isAsking, doubtsLineUntil, pingAt, now }: WitnessFacts): boolean {
+  return isAsking && now < doubtsLineUntil + dialsOftenFor && now >= pingAt
 }
 
 /** Whether a page without signaling has no majority with another browser either. */
