@@ -31,6 +31,7 @@ const coreNames = [
   'raft',
   'replica',
   'testing',
+  'traffic',
   'busy-key',
   'signaling',
   'cloudflare',

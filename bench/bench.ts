@@ -58,6 +58,7 @@ import { benchSignaling } from './signaling.js'
 import { openSite } from './site.js'
 import { benchSteady } from './steady.js'
 import { benchTesting } from './testing.js'
+import { benchTraffic } from './traffic.js'
 import { benchTransfer } from './transfer.js'
 import { benchUpdates } from './updates.js'
 import { benchVariables } from './variables.js'
@@ -109,6 +110,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('raft')) add(benchRaft())
     if (args.cores.includes('replica')) add(await benchReplica(args.beside))
     if (args.cores.includes('testing')) add(await benchTesting(args.rounds))
+    if (args.cores.includes('traffic')) add(await benchTraffic(folder, args.seconds))
     if (args.cores.includes('signaling')) add(await benchSignaling(args.seconds))
     if (args.cores.includes('cloudflare')) add(await benchCloudflare(args.seconds))
     if (args.cores.includes('node')) add(await benchNode(folder, args.rounds))

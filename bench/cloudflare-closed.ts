@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Room } from '../src/index.js'
 import { Bench, enterMessage, type RawClient } from '../src/signaling/test-kit.js'
 import { setup } from '../test/cloudflare/app.js'
-import { type LinkKind, People } from '../test/cloudflare/people.js'
+import { type LinkKind, People, sees } from '../test/cloudflare/people.js'
 import { type Counts, Workerd } from '../test/cloudflare/workerd.js'
 import { enterAs } from '../test/package/bar.js'
 import type { Table } from './result.js'
@@ -17,6 +17,8 @@ declare const room: Room
 const seconds = Number(process.argv[2])
 /** The time between two keys, ms: 60 words a minute. */
 const keyMs = 200
+/** The time between two moves of a quick game, ms. */
+const moveMs = 5_000
 /** How long a new room is left alone, ms. Its first link is relayed, and a page probes its server for 20 s after that. */
 const settleMs = 30_000
 const socketCount = 1_000
@@ -47,6 +49,31 @@ async function measureUse(
     meeting: ['the first meeting', ...counted.map((name) => String(before[name]))],
     hour: [`an hour, ${use}, ${link}`, ...counted.map((name) => ((after[name] - before[name]) / hours).toFixed(0))],
   }
+}
+
+/** The counts of an hour in which four play, and one of them has no direct link. */
+async function measureGame(): Promise<string[]> {
+  const [workerd, people] = [await new Workerd().start(), new People()]
+  const players = [...(await people.meet(workerd.origin))]
+  for (const [name, link] of [
+    ['Cat', 'webrtc'],
+    ['Dan', 'server-relay'],
+  ] as const) {
+    const page = await people.open(players[0]?.url() ?? '', link)
+    await enterAs(page, name)
+    await sees(page, `${players.push(page)} here`)
+  }
+  await sleep(settleMs)
+  const [before, began] = [await workerd.counts(), performance.now()]
+  for (let move = 1; move * moveMs <= seconds * 1_000; move++) {
+    await players[move % players.length]?.evaluate((move) => room.store.set('board', move), move)
+    await sleep(Math.max(0, began + move * moveMs - performance.now()))
+  }
+  const [after, hours] = [await workerd.counts(), (performance.now() - began) / 3_600_000]
+  await people.quit()
+  await workerd.kill()
+  const counts = counted.map((name) => ((after[name] - before[name]) / hours).toFixed(0))
+  return ['an hour, a game of four, one on the relay', ...counts]
 }
 
 /** Rooms of four, each with a network address of its own. */
@@ -86,20 +113,14 @@ const uses = await Promise.all([
   measureUse('webrtc', 'typing'),
   measureUse('server-relay', 'idle'),
   measureUse('server-relay', 'typing'),
-  // A visible page that votes alone pings signaling every 2 s.
+  // A visible page that votes alone pings signaling every 2 s while it has something at stake.
   measureUse('alone', 'idle'),
   measureUse('alone', 'typing'),
   // Such a page also lists its box before a decision.
   measureUse('alone', 'locking'),
 ])
 const quotas: Table = {
-  head: [
-    `one or two people, scaled from ${seconds} s`,
-    'HTTP requests',
-    'socket messages',
-    'written rows',
-    'read rows',
-  ],
-  rows: [uses[0].meeting, ...uses.map(({ hour }) => hour)],
+  head: [`scaled from ${seconds} s`, 'HTTP requests', 'socket messages', 'written rows', 'read rows'],
+  rows: [uses[0].meeting, ...uses.map(({ hour }) => hour), await measureGame()],
 }
 writeFileSync(String(process.argv[3]), JSON.stringify([quotas, await measureSockets()]))

@@ -98,7 +98,8 @@ export class PageMailbox implements OpenMailbox {
         this.#wake()
       },
     })
-    if (this.settings.witness) this.#witness = new Witness(parts, this.start, this.#box, this.#reader, this.#outage)
+    if (this.settings.witness)
+      this.#witness = new Witness(parts, this.start, this.#box, this.#reader, this.#sender, this.#outage)
     peer.documents.mailbox = {
       all: () => this.#documents.all().map(([name, updates]) => ({ name, updates })),
       add: (name, updates) => this.#documents.takeOwn(name, updates),

@@ -21,10 +21,11 @@ import { LineTest } from './line-test.js'
 import type { Opening } from './opening.js'
 import type { Outage } from './outage.js'
 import type { Reader } from './reader.js'
+import type { Sender } from './sender.js'
 
 /** Time between two looks that no event causes, ms. No event tells that signaling has fallen silent, and at the start a person waits. */
 const lookEvery = { inVisit: 100, later: 500 } as const
-/** A page that votes alone pings signaling this often, ms. So it knows of an outage before a visitor takes over its locks. */
+/** A page that votes alone and has something at stake pings signaling this often, ms. So it knows of an outage before a visitor takes over its locks. */
 const pingEvery = 2_000
 /** A page that is cut off looks this often for a dial that is stuck, ms. The dial's own time decides when it is replaced. */
 const redialEvery = 400
@@ -38,6 +39,7 @@ export class Witness {
   readonly #parts: MailboxParts
   readonly #start: Opening
   readonly #reader: Reader
+  readonly #sender: Sender
   readonly #box: Box
   readonly #outage: Outage
   readonly #check: BoxCheck
@@ -68,8 +70,9 @@ export class Witness {
   #lookedAt: Instant | undefined
   #timer: Timer | undefined
 
-  constructor(parts: MailboxParts, start: Opening, box: Box, reader: Reader, outage: Outage) {
+  constructor(parts: MailboxParts, start: Opening, box: Box, reader: Reader, sender: Sender, outage: Outage) {
     const { peer } = parts
+    this.#sender = sender
     this.#parts = parts
     this.#start = start
     this.#reader = reader
@@ -230,6 +233,8 @@ export class Witness {
       group: this.#group?.state ?? null,
       hasForked: status?.history !== this.#history || now < this.#retryAt,
       isActive,
+      hasStake:
+        !isReady || company.length > 0 || connection.isHolding || connection.isWaiting || this.#sender.isSending,
       wantsDraft: hasCalls || (!this.#wasReady && !peer.isIdle),
       // Until the worker runs, no look-up is under way that a founding could skip.
       mayFound: found.hasIdentity && this.#mayFound,

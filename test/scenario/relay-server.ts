@@ -17,6 +17,7 @@ export class RelayServer {
   relayFirst = true
   /** The bytes of all bodies that the server has passed on. */
   bytes = 0
+  packets = 0
   /** Whether the first peer wants a link to the second. */
   isDialed: (from: string, to: string) => boolean = () => true
   readonly #delay: number
@@ -50,6 +51,7 @@ export class RelayServer {
     const to = this.#sockets.get(packet.peerId)
     to?.thread.post(this.#delay, 'relayed packet', () => {
       if (!this.#isUp) return
+      this.packets += 1
       this.bytes += packet.body.length
       to.network.receive({ ...packet, peerId: from })
     })

@@ -13,7 +13,9 @@ import { shortestClaimedLease } from '../../machine/session/view.js'
 import type { PeerId } from '../../raft/entry.js'
 import type { MessageOf } from '../../raft/message.js'
 import type { RaftTiming } from '../../raft/options.js'
+import { isKeeperId } from '../../shared/keeper.js'
 import type { HostContext } from '../context.js'
+import type { Peer } from '../wire/peer.js'
 
 /** The least time between two heartbeats of an idle room, ms. */
 const beatEvery = 1_000
@@ -53,6 +55,11 @@ const beatsToDoubt = 1.5
 const beatsToElection = 2.5
 /** If a member has not agreed within this time, ms, the room stays awake. */
 const agreeWithin = 5_000
+/**
+ * A room with a link through the server rests this long after a request, ms: a round trip of a slow line, in which the
+ * next one may come. Other rooms stay awake for longer, and so notice a silent leader sooner.
+ */
+const relayedRestsAfter = 300
 
 export interface IdleOptions {
   /** The room slows down if nothing was asked for this long, ms. */
@@ -215,13 +222,27 @@ export class Idle {
       this.#lastIndex = raft.lastIndex
       this.noteActivity()
     }
-    if (this.#mode === 'awake' && now.monotonic - this.#activeAt < (keeperRest?.after ?? this.#options.after)) return
+    const quietFor = now.monotonic - this.#activeAt
+    const mayRest = (): boolean => quietFor >= (keeperRest?.after ?? this.#options.after) || this.#restsEarly(quietFor)
+    if (this.#mode === 'awake' && !mayRest()) return
     const laggards = raft.laggardsWhenIdle()
     if (this.#mode === 'idle') {
       if (laggards === null || this.#misses(laggards)) this.noteActivity()
     } else if (this.#offer !== null) this.#conclude(this.#offer, laggards !== null)
     // Otherwise an answer is on its way, as there always is one in a crowd on a busy machine.
     else if (laggards !== null) this.#ask(laggards)
+  }
+
+  /** Each frame on the server's relay is a message of that server. A holder needs the awake room to keep its lease in a gap. */
+  #restsEarly(quietFor: number): boolean {
+    const { peers, keeperRest } = this.#context
+    if (quietFor < relayedRestsAfter || keeperRest || this.#isUsed()) return false
+    const isRelayed = ({ peerId, browserId }: Peer): boolean => {
+      const link = peers.link(peerId)
+      return link?.kind === 'server-relay' && !link.isStopgap && !isKeeperId(browserId)
+    }
+    const all = peers.all()
+    return all.some(isRelayed) && all.every(({ peerId }) => peers.isReachable(peerId))
   }
 
   /**

@@ -6,9 +6,9 @@ const now = 100_000
 /** An active page of a pair, which is ready and reaches signaling. */
 const sound: WitnessFacts = {
   ...{ now, state: 'sure', pausedFor: 500, changedAt: 0, lostAt: Infinity, retryAt: 0, pingAt: now + 1, group: null },
-  doubtsLineUntil: 0,
+  ...{ doubtsLineUntil: 0, unheardAt: Infinity },
   ...{ isAnswered: true, isReady: true, hasRead: true, isActive: true, hasRoom: true },
-  ...{ hasCompany: true, hasVoters: true, needsOthers: true },
+  ...{ hasCompany: true, hasVoters: true, needsOthers: true, hasStake: true },
   ...{ knowsKeeper: false, isSilent: false, isUnsure: false, isVisit: false, isAsking: false, isOffline: false },
   ...{ hearsMajority: false, followsUnseenTab: false, followsSoleVoter: false, hasForked: false },
   ...{ wantsDraft: false, mayFound: false, keepsLease: false, lacksBox: false, hasWrites: false },
@@ -29,6 +29,7 @@ const table: [string, Partial<WitnessFacts>, string][] = [
 
   ['a lone page is due to ping', { ...alone, pingAt: now }, 'votes-alone: ping'],
   ['a lone page is hidden', { ...alone, pingAt: now, isActive: false }, 'at-rest: wait'],
+  ['a lone page has nothing at stake', { ...alone, pingAt: now, hasStake: false }, 'none'],
   ['a lone page has a socket, and no network', { ...alone, pingAt: now, isOffline: true }, 'may-be-cut-off: probe'],
   ['a lone page has lost signaling', { ...alone, ...silent }, 'no-server: cut-off'],
 
@@ -78,7 +79,7 @@ const table: [string, Partial<WitnessFacts>, string][] = [
 
 describe('[X9][X10] witnessRules', () => {
   it.each(table)('%s', (_, facts, expected) => {
-    const unheardAt = facts.unheardAt ?? facts.lostAt ?? Infinity
+    const unheardAt = facts.unheardAt ?? facts.lostAt ?? sound.unheardAt
     const rule = witnessRules.find(({ when }) => when({ ...sound, unheardAt, ...facts }))
     expect(rule ? `${rule.name}: ${rule.step}` : 'none').toBe(expected)
   })

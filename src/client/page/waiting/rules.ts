@@ -186,6 +186,8 @@ export interface WitnessFacts {
   readonly hasForked: boolean
   /** The page has a handle, and is visible or waits for a call. */
   readonly isActive: boolean
+  /** The page is not ready, or it has company, a hold, a waiting call, or work that the box lacks. */
+  readonly hasStake: boolean
   /** A call waits that a draft can serve, or the page has never been ready. */
   readonly wantsDraft: boolean
   readonly hasRoom: boolean
@@ -237,7 +239,7 @@ export const witnessRules: readonly Rule<WitnessFacts, WitnessStep>[] = [
   { name: 'at-rest', when: (f) => !f.isAnswered || !f.isActive, step: 'wait' },
   { name: 'slow-line', when: awaitsElection, step: 'wait' },
   { name: 'may-be-cut-off', when: (f) => (f.lostAt <= f.now || f.isOffline) && f.now >= f.pingAt, step: 'probe' },
-  { name: 'votes-alone', when: (f) => !f.hasVoters && f.now >= f.pingAt, step: 'ping' },
+  { name: 'votes-alone', when: (f) => !f.hasVoters && f.hasStake && f.now >= f.pingAt, step: 'ping' },
   { name: 'at-start', when: (f) => f.isVisit || f.isUnsure, step: 'wait' },
   { name: 'others-may-be-back', when: (f) => f.now < f.changedAt + answerWithin, step: 'wait' },
   { name: 'voter-may-be-back', when: (f) => f.followsSoleVoter && f.now < f.lostAt + soleVoterWithin, step: 'wait' },
