@@ -121,10 +121,11 @@ describe("[X10] a holder's waiting writes outlast its tab", () => {
     await until(() => again.saving.current.state === 'saved')
   })
 
-  it('an edit, a deletion and a task are kept, and no ephemeral key or decision', async () => {
+  it('an edit, a deletion and a task are kept, a fenced write is listed, and an ephemeral key or decision goes', async () => {
     const { ann, ben, reopen, network, done, until } = await pair()
     const { store } = ann.room
     const lock = await done(ann.room.locks.acquire('desk'))
+    await ben.set('his', 'x')
     const edit = editKey<string>(store, 'text', { resume: true })
     edit.update(() => 'a')
     await network.settle()
@@ -140,8 +141,11 @@ describe("[X10] a holder's waiting writes outlast its tab", () => {
     void Promise.allSettled(calls)
     await network.advance(1_000)
     const again = await reopen(ann)
+    await until(() => again.room.unmerged.current.length > 0)
+    expect(again.room.unmerged.current).toMatchObject([{ key: 'fenced', value: 1, reason: 'conditional' }])
+    await done(again.room.dismiss(again.room.unmerged.current.map(({ id }) => id)))
     await until(() => again.saving.current.state === 'saved')
-    expect(Object.values(await ben.store()).sort()).toEqual(['ab', 'wash'])
+    expect(Object.values(await ben.store()).sort()).toEqual(['ab', 'wash', 'x'])
   })
 
   it('visits without a network show them, and a later value stands', async () => {

@@ -144,7 +144,9 @@ export class WaitingWorkStore {
     if (chain.every(({ stored }) => stored?.error)) return
     const has = (is: (terms: NonNullable<Prediction['terms']>) => unknown): boolean =>
       chain.some(({ terms }) => terms && is(terms))
-    const guard = has(({ rule }) => rule === null) ? 'condition' : has(({ fence }) => fence) ? { lock: key } : 'none'
+    // The hold of another fence than the key's lock has ended with its page, so such a write cannot be checked again.
+    const isConditional = has(({ rule, fence }) => rule === null || (fence && fence.name !== key))
+    const guard = isConditional ? 'condition' : has(({ fence }) => fence) ? { lock: key } : 'none'
     return { key, value: value?.slice() ?? null, guard, values, revision: has(({ isTied }) => isTied) ? 1 : place + 2 }
   }
 
@@ -162,9 +164,9 @@ export class WaitingWorkStore {
   }
 }
 
-/** An ephemeral key ends with its page. Under another fence than its key's lock, a write is a decision. */
-function isLasting({ key, terms }: Prediction): unknown {
-  return terms && !terms.ephemeral && (terms.fence?.name ?? key) === key
+/** An ephemeral key ends with its page. */
+function isLasting({ terms }: Prediction): unknown {
+  return terms && !terms.ephemeral
 }
 
 /** The command with which another page can send a vote or its withdrawal. Undefined while a vote has no round. */
