@@ -173,9 +173,19 @@ export const layers: readonly Layer[] = [
   {
     name: 'app',
     files: ['app/**'],
-    may: [...clientForEntries, 'mailbox/index.ts', 'shared/**'],
+    may: [...clientForEntries, 'mailbox/index.ts', 'versions/index.ts', 'versions/keep.ts', 'shared/**'],
     mayTypes: [],
     packages: [],
+  },
+  {
+    name: 'versions',
+    files: ['versions/**'],
+    may: [
+      ...['client/arguments.ts', 'client/errors.ts', 'client/observable.ts', entryPeer, 'shared/**', ...constants],
+      ...['mailbox/**', 'signaling/mailbox-protocol.ts', 'host/backup/format.ts', 'raft/snapshots/checksum.ts'],
+    ],
+    mayTypes: [...clientForEntries, 'contract/backup.ts'],
+    packages: ['@noble/hashes'],
   },
   {
     name: 'simulation',

@@ -329,7 +329,8 @@ export interface Room<P = DeclaredState, S = DeclaredPresence>
    * true, and deletes nothing. Checks all of it first: after `TypeError`, `InvalidExportError`, or
    * the `LimitExceededError` of an export that does not fit, nothing was written. The writes are
    * ordinary ones and not atomic. If one rejects, repeat the call. A Yjs document is merged
-   * with the room's, so text that was deleted since the export stays deleted.
+   * with the room's, so text that was deleted since the export stays deleted. `overwrite` also sets
+   * counters back, so a ticket's number can be given twice. For a room in use, see `comity/versions`.
    */
   import(data: Uint8Array | ArrayBuffer, options?: { overwrite?: boolean }): Promise<ImportResult>
   /**

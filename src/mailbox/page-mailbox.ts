@@ -1,7 +1,13 @@
 /** The mailbox of one peer: connects its parts, runs their steps one at a time, and tells the app its state. */
 import type { ComityError } from '../client/errors.js'
 import { ObservableValue } from '../client/observable.js'
-import type { MailboxParts, MailedDocument, MailedDocumentHandle, OpenMailbox } from '../client/page/mailbox.js'
+import type {
+  MailboxGround,
+  MailboxParts,
+  MailedDocument,
+  MailedDocumentHandle,
+  OpenMailbox,
+} from '../client/page/mailbox.js'
 import { knowsKeeper } from '../client/page/waiting/waiting.js'
 import type { Timer } from '../shared/instant.js'
 import type { MailboxStorage } from '../shared/mailbox.js'
@@ -16,7 +22,7 @@ import { type MailboxOptions, type MailboxSettings, settingsOf } from './options
 import { Outage } from './outage.js'
 import { Reader } from './reader.js'
 import { type Confirmation, Saving } from './saving.js'
-import { keysOf } from './seal.js'
+import { keysOf, seal, unseal } from './seal.js'
 import { Sender } from './sender.js'
 import type { MailboxStatus } from './status.js'
 import { WaitingWorkStore } from './waiting-work.js'
@@ -32,6 +38,8 @@ export class PageMailbox implements OpenMailbox {
   readonly start: Opening
   readonly settings: MailboxSettings
   readonly saving: Saving
+  /** For `comity/versions`. The downloads of that ground are not shown as the room's. */
+  readonly spare: () => readonly [MailboxParts['peer'], MailboxGround, typeof seal, typeof unseal]
   readonly #outage: Outage
   readonly #catchUp: CatchUp
   readonly #parts: MailboxParts
@@ -67,6 +75,7 @@ export class PageMailbox implements OpenMailbox {
     })
     this.settings = settingsOf(options, joining.defaults)
     this.#parts = parts
+    this.spare = () => [peer, groundOf(peer, where, () => {}), seal, unseal]
     const keys = keysOf(joining.room, joining.keys?.linkKey)
     this.#box = new Box(ground, keys, connection.clock, () => this.start.look(), this.settings.changes)
     this.#documents = new MailedDocuments(

@@ -39,12 +39,12 @@ export function joinUpdates(known: readonly Uint8Array[], more: readonly Uint8Ar
   return { updates: [writeUpdate(all), ...damaged], isMore }
 }
 
-function rangeOf({ clock, length }: Struct): Range {
+export function rangeOf({ clock, length }: Struct): Range {
   return [clock, clock + length]
 }
 
 /** Sorted, and no two of them touch. */
-function union(ranges: Range[]): Range[] {
+export function union(ranges: Range[]): Range[] {
   const joined: Range[] = []
   for (const [from, to] of ranges.sort(([a], [b]) => a - b)) {
     const last = joined.at(-1)

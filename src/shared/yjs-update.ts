@@ -1,12 +1,16 @@
 /**
- * Reads and writes version 1 of Yjs's update format, as far as `join-updates.ts` needs it. It loads no Yjs, since a
+ * Reads and writes version 1 of Yjs's update format, as far as joins and restores need it. It loads no Yjs, since a
  * page has to send stored documents also if it opens none. Content stays in its encoded form.
  */
 
 /** The kinds of structs, by the low five bits of their first byte. */
 export const kinds = { collected: 0, deleted: 1, json: 2, string: 4, type: 7, any: 8, skip: 10 } as const
 
-const [hasOrigin, hasRightOrigin, hasKey, kindBits] = [0x80, 0x40, 0x20, 0x1f]
+/** The high bits of a struct's first byte. */
+export const hasOrigin = 0x80
+export const hasRightOrigin = 0x40
+export const hasKey = 0x20
+const kindBits = 0x1f
 const none = new Uint8Array(0)
 
 /** A run of one client's insertions. */
@@ -32,7 +36,7 @@ export interface Update {
   readonly deletions: Map<number, Range[]>
 }
 
-class Cursor {
+export class Cursor {
   at = 0
   readonly #bytes: Uint8Array
 
@@ -226,7 +230,7 @@ export function writeUpdate({ structs, deletions }: Update): Uint8Array {
 }
 
 /** A number takes seven bits of each byte, so at most eight bytes. */
-function bytesOf(parts: readonly (number | Uint8Array)[]): Uint8Array {
+export function bytesOf(parts: readonly (number | Uint8Array)[]): Uint8Array {
   const bytes = new Uint8Array(
     parts.reduce<number>((sum, part) => sum + (typeof part === 'number' ? 8 : part.length), 0),
   )

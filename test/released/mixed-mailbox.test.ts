@@ -6,6 +6,7 @@ import { type MailboxOptions, mailbox, observeMailbox } from '../../src/mailbox/
 import { contentOfNote } from '../../src/mailbox/notes.js'
 import { idOf, keysOf, seal } from '../../src/mailbox/seal.js'
 import { World } from '../../src/simulation/doubles/world.js'
+import { keepVersions } from '../../src/versions/index.js'
 import { ComityProvider } from '../../src/yjs/index.js'
 import { everyNth } from '../thorough.js'
 import { isBefore, isDue, isInHistory, type Release, releasesFrom } from './builds.js'
@@ -52,6 +53,7 @@ function openRoom(seed: string) {
     return {
       room,
       status,
+      text,
       /** Adds the word to each kind of state. Resolves with the number of all words. */
       async add(word: string): Promise<number> {
         await done(room.store.set(`word/${word}`, 1))
@@ -64,11 +66,11 @@ function openRoom(seed: string) {
         return count
       },
       /** The words have to be letters in alphabetical order. */
-      async expectToHave(words: readonly string[]): Promise<void> {
+      async expectToHave(words: readonly string[], moves = words): Promise<void> {
         const keys = (await done(room.store.entries('word/'))).map(({ key }) => key.slice('word/'.length))
         expect([keys, game.current, text.toString(), last.current]).toEqual([
           words,
-          words,
+          moves,
           words.join(''),
           words.at(-1),
         ])
@@ -368,3 +370,32 @@ it.runIf(isInHistory('0.10.0'))('[X4] a follower sends the copy of a room whose 
   const { store } = await within(open('cat').joined)
   expect((await within(store.entries(''))).map(({ key }) => key)).toEqual(['ann', 'ben'])
 })
+
+describe.each(releasesFrom('0.13.0').filter(isDue).filter(isInHistory))(
+  'a page of %s, which files no versions,',
+  (release) => {
+    it('deletes everything, and the last version returns for both releases', async () => {
+      const older = await loadCode(release)
+      const { enter, done } = openRoom('versions')
+      const ann = await enter(present, 'ann')
+      await ann.add('a')
+      await done(keepVersions(ann.room).save())
+      ann.kill()
+
+      const ben = await enter(older, 'ben')
+      await ben.expectToHave(['a'])
+      await done(Promise.all([ben.room.store.delete('word/a'), ben.room.variable('last').delete()]))
+      ben.text.delete(0, 1)
+      await ben.add('junk')
+      ben.kill()
+
+      const cat = await enter(present, 'cat')
+      expect(cat.text.toString()).toBe('junk')
+      const versions = keepVersions(cat.room)
+      await done(versions.restore((await done(versions.list())).at(-1)?.id ?? ''))
+      cat.kill()
+      const again = await enter(older, 'ben')
+      await again.expectToHave(['a'], ['a', 'junk'])
+    })
+  },
+)

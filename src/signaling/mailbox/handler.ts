@@ -163,6 +163,8 @@ export function answerOf(
     'content-type': mailboxContentType,
     'x-content-type-options': 'nosniff',
     ...(isPage && { 'access-control-allow-origin': origin, 'access-control-allow-credentials': 'true' }),
+    // `comity/versions` goes by the server's clock.
+    ...(isPage && { 'access-control-expose-headers': 'date' }),
   }
   return { status: head.refused ? mailboxRefusals[head.refused] : 200, headers, head: headLine(head), copy, end }
 }

@@ -1,0 +1,37 @@
+/** On a full server, old versions make room for the room's own copy. */
+
+import type { Timer } from '../shared/instant.js'
+import type { FilerParts } from './filer.js'
+import { mailboxOf } from './room-saving.js'
+import { spareOf } from './thin.js'
+
+/** The server's words when it has no space. Its other limits pass by themselves, and no deletion would help. */
+const noSpace = /\b(are|nearly) full\b/
+/** The time between two deletions, ms: the mailbox has tried its copy again by then. */
+const lookEvery = 35_000
+
+/** Works until the page leaves the room. */
+export function giveWay({ peer: { connection }, shelf, room, inTurn, onError }: FilerParts): void {
+  const saving = mailboxOf(room()).saving.status
+  let timer: Timer | undefined
+
+  async function deleteSome(refusal: Error): Promise<void> {
+    const spare = spareOf(await shelf.list()).map(({ id }) => id)
+    if (spare.length === 0) return
+    await shelf.tidy(spare)
+    onError(refusal)
+  }
+
+  function look(): void {
+    const { error } = saving.current
+    if (timer || connection.ended || !error || Object(error).reason !== 'limit' || !noSpace.test(error.message)) return
+    inTurn(() => deleteSome(error)).catch(onError)
+    timer = connection.clock.after(lookEvery, () => {
+      timer = undefined
+      look()
+    })
+  }
+
+  saving.subscribe(look)
+  connection.listen({ ended: () => timer?.cancel() })
+}

@@ -1,0 +1,141 @@
+/** `keepVersions`: checks the arguments, and runs a page's calls one at a time. */
+import { checkDuration, checkMembers, checkText, typeOf } from '../client/arguments.js'
+import { report } from '../client/observable.js'
+import type { Room } from '../client/room.js'
+import { Filer } from './filer.js'
+import { giveWay } from './give-way.js'
+import { writeBack } from './restore.js'
+import { checkRoom, mailboxOf, whenSaved } from './room-saving.js'
+import { Shelf } from './shelf.js'
+import { type State, stateOf } from './state.js'
+import type { Versions, VersionsOptions } from './types.js'
+
+type AnyRoom = Room<unknown, unknown>
+
+/** The label of the version that a restore has replaced. */
+export const restoreLabel = 'before a restore'
+/** The longest label, code units: a sentence. The index has all labels, and each version rewrites it. */
+const labelMax = 200
+/** One day, ms. */
+const day = 86_400_000
+/** A call waits this long for a pause in the room's own saving, ms: a few of its copies. */
+const pauseWithin = 10_000
+
+/** What all calls of a page for one room share. It is kept on the mailbox, since `comity/app` has its own copy of this module. */
+interface Shared {
+  readonly settings: ReturnType<typeof checkOptions>
+  readonly handles: Set<AnyRoom>
+  /** Settles after the last step that was begun. */
+  line: Promise<unknown>
+  ready?: Promise<void>
+}
+
+const sharedKey = /* @__PURE__ */ Symbol.for('comity.versions')
+const kept = /* @__PURE__ */ new WeakMap<Shared, Versions>()
+
+/**
+ * Keeps sealed versions of the room in its mailbox, until the page leaves the room. The page files one when it opens a
+ * changed room, and after its own work. At most 24 stay, within 32 MB, and older ones are sparser. Each member can read
+ * them, with the content that was deleted since.
+ *
+ * All calls of a page for one room return the same object, with the options of the first call. Throws `TypeError` or
+ * `RangeError` for wrong arguments, and `VersionsError` for a room without a mailbox.
+ */
+export function keepVersions<P, S>(room: Room<P, S>, options?: VersionsOptions): Versions {
+  const mailbox: object & { [sharedKey]?: Shared } = mailboxOf(room)
+  const settings = checkOptions(options)
+  mailbox[sharedKey] ??= { settings, handles: new Set(), line: Promise.resolve() }
+  const shared = mailbox[sharedKey]
+  shared.handles.add(room as AnyRoom)
+  const present = (): AnyRoom => [...shared.handles].find(({ status }) => status !== 'left') ?? (room as AnyRoom)
+  const versions = kept.get(shared) ?? start(shared, present)
+  kept.set(shared, versions)
+  return versions
+}
+
+function start(shared: Shared, room: () => AnyRoom): Versions {
+  const { every, keep, onError } = shared.settings
+  const mailbox = mailboxOf(room())
+  const spare = mailbox.spare()
+  const [peer, ground] = spare
+  const shelf = new Shelf(spare, keep, onError)
+  function inTurn<T>(run: () => Promise<T>): Promise<T> {
+    const result = shared.line.then(run)
+    shared.line = result.catch(() => {})
+    return result
+  }
+  const capture = async (consistency: 'local' | 'linearizable'): Promise<State> =>
+    ground.outside(stateOf(await room().export({ consistency })))
+  const parts = { peer, shelf, every, room, capture: () => capture('local'), inTurn, onError }
+  if (!shared.ready) giveWay(parts)
+  shared.ready ??= new Filer(parts).ready
+  const { ready } = shared
+
+  async function save(label: string): Promise<{ id: string; state: State }> {
+    await ready
+    await whenSaved(room(), pauseWithin)
+    return inTurn(async () => {
+      const state = await capture('linearizable')
+      return { id: await shelf.file(state, room().user, label), state }
+    })
+  }
+
+  async function open(id: unknown): Promise<Uint8Array> {
+    if (typeof id !== 'string') throw new TypeError(`id: expected the id of a version, got ${typeOf(id)}`)
+    checkRoom(room())
+    return shelf.open(id)
+  }
+
+  return {
+    ready,
+    async list() {
+      checkRoom(room())
+      const all = (await inTurn(() => shelf.list())).reverse()
+      return all.map(({ id, at, user, label, bytes, isBeforeLoss }) => ({ id, at, user, label, bytes, isBeforeLoss }))
+    },
+    save: async (label = '') => (await save(checkText(label, 'label', 'versionLabel', labelMax))).id,
+    export: open,
+    async delete(ids) {
+      if (!Array.isArray(ids) || ids.some((id) => typeof id !== 'string'))
+        throw new TypeError('ids: expected an array with ids of versions')
+      checkRoom(room())
+      await inTurn(() => shelf.tidy(ids))
+    },
+    async restore(id, options) {
+      const only = checkFunction<(name: string) => boolean>(checkMembers(options, 'options')['only'], 'options.only')
+      const old = await open(id)
+      return room().locks.request('comity:restore', async (lock) => {
+        const replaced = await save(restoreLabel)
+        await writeBack(room(), lock, [old, replaced.state.body], only ?? (() => true))
+        // The next holder has to see these writes.
+        await mailbox.flush()
+        await whenSaved(room())
+        return replaced.id
+      })
+    },
+  }
+}
+
+function checkOptions(options: unknown): { every: number; keep: number; onError: (error: Error) => void } {
+  const { every, keep, onError, ...others } = checkMembers(options, 'options')
+  const [unknown] = Object.keys(others)
+  if (unknown !== undefined) throw new TypeError(`options.${unknown}: expected one of every, keep and onError`)
+  const tell = checkFunction<(error: Error) => void>(onError, 'options.onError')
+  return {
+    every: checkDuration(every, 'options.every', 1_000, day) ?? 120_000,
+    keep: checkDuration(keep, 'options.keep', 1_000, Number.POSITIVE_INFINITY) ?? 30 * day,
+    onError(error) {
+      try {
+        if (tell) tell(error)
+        else console.warn(`comity: the versions of a room have trouble: ${error.message}`)
+      } catch (thrown) {
+        report(thrown)
+      }
+    },
+  }
+}
+
+function checkFunction<F>(value: unknown, argument: string): F | undefined {
+  if (value === undefined || typeof value === 'function') return value as F | undefined
+  throw new TypeError(`${argument}: expected a function, got ${typeOf(value)}`)
+}

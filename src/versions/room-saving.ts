@@ -1,0 +1,57 @@
+/** Waits for the room's own saving, which comes before each version. */
+import { peerOf } from '../client/entry-peer.js'
+import { RoomLeftError } from '../client/errors.js'
+import type { Room } from '../client/room.js'
+import type { PageMailbox } from '../mailbox/page-mailbox.js'
+import { VersionsError } from './error.js'
+
+/** Throws `TypeError` for anything but a room, and `VersionsError` for one without a mailbox. */
+export function mailboxOf(room: unknown): PageMailbox {
+  const { mailbox } = peerOf(room)
+  if (!mailbox) throw new VersionsError('no-mailbox', 'versions need a mailbox: join with the option mailbox')
+  return mailbox as PageMailbox
+}
+
+/** Throws `RoomLeftError`, the error of a room that has failed, or `VersionsError`. */
+export function checkRoom(room: Room<unknown, unknown>): void {
+  if (room.status === 'left' || room.error) throw room.error ?? new RoomLeftError()
+  if (mailboxOf(room).status.current.state === 'unused')
+    throw new VersionsError('keeper', 'a room with a keeper has no versions: back up the directory of its keeper')
+}
+
+/**
+ * Resolves when the server has this browser's work, apart from conflicts. Rejects with what keeps it from that, and as
+ * `checkRoom` throws. With `within`, ms, it also resolves after that time if the work is merely on its way.
+ */
+export function whenSaved(room: Room<unknown, unknown>, within?: number): Promise<void> {
+  const { connection } = peerOf(room)
+  const saving = mailboxOf(room).saving.status
+  const stops: (() => void)[] = []
+  return new Promise<void>((resolve, reject) => {
+    function look(isLate = false): void {
+      try {
+        checkRoom(room)
+      } catch (error) {
+        reject(error)
+      }
+      const { state, error } = saving.current
+      if (state === 'saved' || error?.code === 'conflict') resolve()
+      else if (error && state !== 'loading' && !isLoss(error)) reject(error)
+      else if (isLate && state === 'saving') resolve()
+    }
+    stops.push(
+      saving.subscribe(() => look()),
+      room.observeStatus().subscribe(() => look()),
+    )
+    const timer = within === undefined ? undefined : connection.clock.after(within, () => look(true))
+    stops.push(() => timer?.cancel())
+    look()
+  }).finally(() => {
+    for (const stop of stops) stop()
+  })
+}
+
+/** Such an error tells of an earlier copy, and keeps no work from being saved. */
+function isLoss(error: unknown): boolean {
+  return ['damaged', 'lost'].includes(Object(error).reason)
+}

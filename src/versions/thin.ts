@@ -1,0 +1,72 @@
+/** Chooses the versions that stay. */
+import type { Version } from './types.js'
+
+/** What the box's index has of a version. Times are ms since 1970. */
+export interface Entry extends Version {
+  /** Equal for equal states of the room. */
+  readonly digest: string
+  /** The bytes of the room's content, before compression. */
+  readonly size: number
+  /** When the next version was filed. Its time runs from then. */
+  readonly endedAt?: number | undefined
+  /** When a page has first seen that its time is nearly over. */
+  readonly dueAt?: number | undefined
+}
+
+/** The most versions. A server's box takes 32 copies, which leaves room for the index and for pages that file at once. */
+export const versionsMax = 24
+/** The most bytes of all versions: nearly four of the largest copies that a server takes. */
+const bytesMax = 32_000_000
+/** The limit of bytes leaves so many versions: the oldest, the newest, and the best one between them. */
+const versionsMin = 3
+/** A version is before a loss if the next one has less than this share of its content. */
+const lossBelow = 0.8
+/** A version before a loss is worth so many others at its place in time. */
+const lossWorth = 100
+/** Added to each age, ms, so that the versions of the last minute are not worth without bound. */
+const ageMin = 60_000
+/**
+ * The share of `keep` that a version stays after a page has seen it due. So the first visit after an idle month can
+ * still restore it, and one look at a wrong clock deletes nothing.
+ */
+const graceShare = 0.1
+
+/** `all` and the result are oldest first. `now` and `keep` are ms. */
+export function thin(all: readonly Entry[], now: number, keep: number): Entry[] {
+  const kept = all.flatMap((one, i): Entry[] => {
+    const next = all[i + 1]
+    const endedAt = one.endedAt ?? (next && Math.max(one.at, next.at))
+    const isBeforeLoss = one.isBeforeLoss || (next !== undefined && next.size < lossBelow * one.size)
+    const age = now - (endedAt ?? now)
+    const dueAt = age > keep * (1 - graceShare) ? Math.min(now, one.dueAt ?? now) : undefined
+    const isExpired = age > keep && now - (dueAt ?? now) >= keep * graceShare
+    return isExpired ? [] : [{ ...one, endedAt, dueAt, isBeforeLoss }]
+  })
+  while (kept.length > versionsMax || (kept.length > versionsMin && bytesOf(kept) > bytesMax))
+    kept.splice(leastWorth(kept, now), 1)
+  return kept
+}
+
+/** The versions that give way to the room's own copy: the oldest plain ones, until they have the bytes of the newest. */
+export function spareOf(all: readonly Entry[]): Entry[] {
+  const spare: Entry[] = []
+  for (const one of all.slice(0, -1))
+    if (!one.label && !one.isBeforeLoss && bytesOf(spare) < bytesOf(all.slice(-1))) spare.push(one)
+  return spare
+}
+
+/** The index of the version that leaves the smallest gap for its age. It is neither the first nor the last. */
+function leastWorth(all: readonly Entry[], now: number): number {
+  const inner = all.slice(1, -1)
+  const hasPlain = inner.some(({ label }) => !label)
+  const worths = inner.map(({ at, label, isBeforeLoss }, i) => {
+    if (label && hasPlain) return Number.POSITIVE_INFINITY
+    const gap = Math.abs((all[i + 2] as Entry).at - (all[i] as Entry).at)
+    return ((isBeforeLoss ? lossWorth : 1) * gap) / (Math.abs(now - at) + ageMin)
+  })
+  return 1 + worths.indexOf(Math.min(...worths))
+}
+
+function bytesOf(all: readonly Entry[]): number {
+  return all.reduce((sum, { bytes }) => sum + bytes, 0)
+}
