@@ -10,9 +10,18 @@ import { normalizePath } from 'vite'
 import { licensesOf } from './licenses.js'
 import { root } from './tree.js'
 
-/** Paths in `dist/`. Such a module imports only packages, since the bundle would get a copy of any other module. */
+/**
+ * Paths in `dist/`. Such a module imports only packages, since the bundle would get a copy of any other module.
+ * `earlier-versions.js` wants those copies: a bundler would split what it shares with the page's entry into a further
+ * chunk, which costs each app with `openRoom` 5 KB.
+ */
 const inlined = {
-  browser: ['mailbox/fflate.js', 'reducer/game/sha256.js', 'signaling/transport/sha256.js'],
+  browser: [
+    'app/versions/earlier-versions.js',
+    'mailbox/fflate.js',
+    'reducer/game/sha256.js',
+    'signaling/transport/sha256.js',
+  ],
   node: ['command/serve/send.js'],
 } as const
 

@@ -3,10 +3,12 @@ import { checkMembers, checkSignal, typeOf } from '../client/arguments.js'
 import type { JoinOptions } from '../client/options.js'
 import { mailbox } from '../mailbox/index.js'
 import type { DeclaredState } from '../shared/register.js'
+import type { VersionsOptions } from '../versions/index.js'
 import type { AskName } from './person.js'
+import type { VersionWords } from './versions/words.js'
 import { checkWords, type Words } from './words.js'
 
-/** The options of `join`, which win over those that `openRoom` chooses, and four more. */
+/** The options of `join`, which win over those that `openRoom` chooses, and five more. */
 export interface OpenRoomOptions<P = DeclaredState> extends JoinOptions<P> {
   /**
    * The server for signaling and the mailbox: a path or a URL. With false the room has neither, unless the app passes
@@ -23,6 +25,12 @@ export interface OpenRoomOptions<P = DeclaredState> extends JoinOptions<P> {
   bar?: boolean | Element | undefined
   /** Replaces texts of the bar and of `observeSummary`, as for another language. */
   words?: Partial<Words> | undefined
+  /**
+   * True keeps versions of the room in its mailbox, and gives the bar's menu "Earlier versions". Deleted content then
+   * stays readable for 30 days. An object has the options of `keepVersions`, and the `words` of that list. Their code
+   * loads after the room has opened, so a wrong value, or a room without a mailbox, is an uncaught error. Default: false.
+   */
+  versions?: boolean | (VersionsOptions & { words?: Partial<VersionWords> | undefined }) | undefined
 }
 
 /** The checked options. */
@@ -30,6 +38,8 @@ export interface Opening {
   readonly askName: boolean | AskName
   readonly bar: boolean | Element
   readonly words: Words
+  /** The late chunk checks it. */
+  readonly versions: unknown
   /** For `join`. They lack `secret`, `create` and `user`, unless the app has given those. */
   readonly join: JoinOptions<never>
 }
@@ -38,7 +48,7 @@ export interface Opening {
 export function checkOptions(options: unknown): Opening {
   const given = Object.entries(checkMembers(options, 'options')).filter(([, value]) => value !== undefined)
   const hasPage = typeof document !== 'undefined'
-  const { server = '/signal', askName = false, bar = hasPage, words, ...more } = Object.fromEntries(given)
+  const { server = '/signal', askName = false, bar = hasPage, words, versions, ...more } = Object.fromEntries(given)
   if (server !== false && !(server instanceof URL) && (typeof server !== 'string' || server === ''))
     throw new TypeError(`options.server: expected a path such as '/signal', a URL or false, got ${show(server)}`)
   if (typeof askName !== 'boolean' && typeof askName !== 'function')
@@ -53,6 +63,7 @@ export function checkOptions(options: unknown): Opening {
     askName: askName as Opening['askName'],
     bar: bar as Opening['bar'],
     words: checkWords(words),
+    versions,
     // The date stays for good: a later one would be a changed default.
     join: { defaults: '2027-02', relayFirst: true, ...(server && ofServer(server)), ...more },
   }

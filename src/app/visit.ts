@@ -89,6 +89,11 @@ export class Visit {
     this.#isEntering = false
     this.#bar?.open({ room, address, changePerson: () => this.#changePerson(room, address) })
     this.#sendOthers(room)
+    if (this.#opening.versions)
+      void import('./versions/earlier-versions.js').then(
+        (late) => late.start(room, this.#opening, this.#bar),
+        console.warn,
+      )
     return chosen
   }
 

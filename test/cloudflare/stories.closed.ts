@@ -1,7 +1,7 @@
 /** People use the starter in Chromium, with its Worker on workerd. */
 import { afterEach, describe, expect, it } from 'vitest'
 import type { Room } from '../../src/index.js'
-import { enterAs } from '../package/bar.js'
+import { askToRestore, enterAs, openVersions, statusOf } from '../package/bar.js'
 import { isThorough } from '../thorough.js'
 import { expect as expectPage } from '../tools/desk.js'
 import { expectNoTimer, startWorkerd } from './kit.js'
@@ -34,6 +34,38 @@ it('an invitation has everything after all have left and the runtime was killed'
   await press(cy, 'Speak')
   await sees(cy, 'You speak')
   expect(await cy.evaluate(() => room.store.get('day'))).toMatchObject({ value: 'Friday' })
+})
+
+it('a new device restores what was deleted, from a version that no person has saved', async () => {
+  const ada = await people.open((await startWorkerd()).origin)
+  await enterAs(ada, 'Ada')
+  const invitation = ada.url()
+  await ada.getByLabel('Note').fill('Ship it')
+  await ada.evaluate(() => Promise.all([room.store.set('day', 'Friday'), room.variable('mood').set('fine')]))
+  await expectPage(statusOf(ada)).toHaveText('Saved')
+  // A page files a changed room when it opens, and else only after half a minute.
+  await ada.reload()
+  await expectPage(async () => {
+    await ada.getByRole('button', { name: 'Menu' }).press('Escape')
+    await openVersions(ada)
+    await expectPage(ada.getByText('Saved by Ada')).toBeVisible({ timeout: 1_000 })
+  }).toPass()
+  await ada.getByLabel('Note').fill('asdf')
+  await ada.evaluate(() =>
+    Promise.all([room.store.delete('day'), room.variable('mood').delete(), room.store.set('junk', 1)]),
+  )
+  await leave(ada)
+
+  const ben = await people.open(invitation)
+  await enterAs(ben, 'Ben')
+  await sees(ben, 'asdf')
+  await openVersions(ben)
+  await askToRestore(ben)
+  await press(ben, 'Restore for everyone')
+  await sees(ben, 'The room is back')
+  await expectPage(ben.getByLabel('Note')).toHaveText('Ship it')
+  const state = await ben.evaluate(async () => [await room.store.entries(''), [...room.variables('').current]])
+  expect(state).toMatchObject([[{ key: 'day', value: 'Friday' }], [['mood', 'fine']]])
 })
 
 describe.runIf(isThorough)('at length', () => {

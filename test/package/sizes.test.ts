@@ -20,13 +20,14 @@ it("the worker's second script is within its budget", () => {
   expect(bytes).toBeLessThanOrEqual(budgets.secondScript)
 })
 
-/** Such an app downloads these only with a transport, `admission`, `ifSaved`, Yjs documents, or in an old browser. */
+/** Such an app downloads these only with a transport, `admission`, `ifSaved`, `versions`, Yjs documents, or in an old browser. */
 const neverLoaded = [
   'client/page/network/meeting.js',
   'client/page/network/server-admission.js',
   'client/page/unsent-work.js',
   'shared/join-updates.js',
   'mailbox/fflate.js',
+  'app/versions/earlier-versions.js',
 ]
 
 async function storeAppBytes(): Promise<number> {

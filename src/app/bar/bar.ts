@@ -42,6 +42,7 @@ export class Bar {
   readonly #wayOut = element('div')
   readonly #root: HTMLElement
   #entered: Entered | undefined
+  #added: HTMLElement | undefined
   /** The button whose panel is open. */
   #pressed: HTMLButtonElement | undefined
 
@@ -110,6 +111,11 @@ export class Bar {
     if (this.#choosesUser) offerAnother(room, address, this.#words, offer)
   }
 
+  addToMenu(part: HTMLElement): void {
+    this.#added = part
+    this.#menu.hidden = false
+  }
+
   /** The room has not opened. The menu stays, since it leads to another one. */
   fail(error: unknown): void {
     const words = this.#words
@@ -150,7 +156,7 @@ export class Bar {
 
   #menuParts(): (HTMLElement | undefined)[] {
     const [entered, others] = [this.#entered, this.#others]
-    return [entered && this.#personButtons(entered), others && roomList(this.#name, this.#words, others)]
+    return [entered && this.#personButtons(entered), this.#added, others && roomList(this.#name, this.#words, others)]
   }
 
   #personButtons({ room, address, changePerson }: Entered): HTMLElement {

@@ -14,6 +14,8 @@ export const options: OpenRoomOptions = {
   askName: true,
   // The first server keeps an encrypted copy of the room, so work reaches people who are not online together.
   server: servers[0] ?? false,
+  // The bar's menu has "Earlier versions". Deleted content then stays on that server for 30 days, encrypted.
+  versions: servers.length > 0,
   // Vite knows this value when it builds, so an app without relays does not download Nostr.
   signaling: import.meta.env.VITE_RELAYS && relays.length > 0 ? [...servers, nostr({ relays })] : servers,
   ...(stun.length > 0 && { iceServers: [{ urls: stun }] }),

@@ -1,0 +1,39 @@
+/** All that "Earlier versions" says. */
+import { checkMembers, typeOf } from '../../client/arguments.js'
+
+/** The texts of the bar's "Earlier versions". A text with a name or a time in it is a function. */
+export type VersionWords = typeof english
+
+export const english = {
+  title: 'Earlier versions',
+  hint: 'The room saves a version every few minutes while people work.',
+  loading: 'Loading…',
+  none: 'There is no earlier version yet. The first one comes soon after the first change.',
+  time: (time: Date): string => time.toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'medium' }),
+  savedBy: (name: string): string => `Saved by ${name}`,
+  beforeLoss: 'Before a large deletion',
+  beforeRestore: 'Before a restore',
+  restore: 'Restore',
+  question: 'Take the whole room back to this version? You can undo that.',
+  confirm: 'Restore for everyone',
+  restoring: 'Restoring…',
+  restored: (time: string): string => `The room is back at the version of ${time}.`,
+  undo: 'Undo',
+  undone: 'The restore is undone.',
+  unreachable: 'The server does not answer. Try again when you are online.',
+  gone: 'This version is not there any more.',
+  retry: 'Try again',
+}
+
+/** The English words with the app's on top. Throws a `TypeError` that names an unknown word, or one of the wrong kind. */
+export function checkWords(given: unknown): VersionWords {
+  const words: Record<string, unknown> = { ...english }
+  for (const [key, word] of Object.entries(checkMembers(given, 'options.versions.words'))) {
+    const argument = `options.versions.words.${key}`
+    if (!Object.hasOwn(english, key)) throw new TypeError(`${argument}: the list of versions has no such word`)
+    if (word !== undefined && typeof word !== typeof words[key])
+      throw new TypeError(`${argument}: expected a ${typeof words[key]}, got ${typeOf(word)}`)
+    words[key] = word ?? words[key]
+  }
+  return words as VersionWords
+}

@@ -1,0 +1,172 @@
+/** "Earlier versions" in the bar, in Chromium with the installed package and `vite preview`. */
+import { join } from 'node:path'
+import process from 'node:process'
+import { type Browser, chromium, type Page } from '@playwright/test'
+import { afterAll, beforeAll, it, onTestFinished } from 'vitest'
+import { chromiumArgs } from '../../scripts/chromium.js'
+import { freePort } from '../../scripts/port.js'
+import type { Room } from '../../src/index.js'
+import type { Versions } from '../../src/versions/index.js'
+import { testChromium } from '../chromium.js'
+import { expect as patient } from '../tools/desk.js'
+import { ours, Project } from '../tools/project.js'
+import { askToRestore, openVersions, statusOf } from './bar.js'
+import { enterAs, makePlainApp } from './plain-app.js'
+
+const expect = patient.configure({ timeout: 60_000 })
+
+declare const room: Room
+declare const versions: () => Versions
+declare const replace: (word: string) => Promise<void>
+
+/** `replace` deletes all keys, variables and text, and writes the word into each. */
+const page = `
+import { openRoom } from 'comity/app'
+import { keepVersions } from 'comity/versions'
+import { ComityProvider } from 'comity/yjs'
+import { Doc } from 'yjs'
+document.body.style.font = '16px system-ui'
+const room = await openRoom('notes', { askName: true, versions: { every: 1_000 } })
+const text = new ComityProvider(room, 'note', new Doc()).doc.getText()
+const [keys, variables] = [room.store.observeAll(''), room.variables('')]
+const main = document.body.appendChild(document.createElement('main'))
+const draw = () => { main.textContent = \`keys \${[...keys.current.keys()]}; variables \${[...variables.current.keys()]}; text \${text}\` }
+text.observe(draw)
+keys.subscribe(draw)
+variables.subscribe(draw)
+async function replace(word) {
+  text.delete(0, text.length)
+  text.insert(0, word)
+  const deletions = [...keys.current.keys()].map((key) => room.store.delete(key))
+  deletions.push(...[...variables.current.keys()].map((name) => variables.get(name).delete()))
+  await Promise.all([...deletions, room.store.set(word, 1), variables.get(word).set(1)])
+}
+Object.assign(window, { room, replace, versions: () => keepVersions(room, { every: 1_000 }) })
+`
+const [good, junk] = ['Pack the tent', 'asdf']
+
+let app: Project
+let browser: Browser
+let url: string
+
+beforeAll(async () => {
+  app = new Project()
+  await makePlainApp(app)
+  app.write('src/main.tsx', page)
+  await app.run(ours('vite'), 'build')
+  const port = String(await freePort())
+  url = await app.start(ours('vite'), ['preview', '--host', '127.0.0.1', '--port', port], `http://127.0.0.1:${port}/`)
+  browser = await chromium.launch({ executablePath: testChromium(), args: [...chromiumArgs] })
+})
+
+afterAll(async () => {
+  await browser?.close()
+  await app?.remove()
+})
+
+/** In a browser with a storage of its own. `clockAhead` is in ms. */
+async function visit(address: string, name: string, clockAhead = 0): Promise<Page> {
+  const context = await browser.newContext()
+  const errors: Error[] = []
+  context.on('weberror', (error) => errors.push(error.error()))
+  onTestFinished(() => context.close().then(() => expect(errors).toEqual([])))
+  if (clockAhead) await context.addInitScript(`{ const { now } = Date; Date.now = () => now() + ${clockAhead} }`)
+  const page = await context.newPage()
+  await page.goto(address)
+  await enterAs(page, name)
+  await page.locator('main').waitFor()
+  return page
+}
+
+const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
+const has = (page: Page, word: string) =>
+  expect(page.locator('main')).toHaveText(`keys ${word}; variables ${word}; text ${word}`)
+const list = (page: Page) => page.evaluate(() => versions().list())
+
+/** With `COMITY_SHOTS=FOLDER`, keeps pictures of the bar on a phone and on a laptop. */
+async function picture(page: Page, name: string): Promise<void> {
+  const folder = process.env['COMITY_SHOTS']
+  for (const width of folder ? [390, 1280] : []) {
+    await page.setViewportSize({ width, height: 720 })
+    await page.screenshot({ path: join(folder ?? '', `${name}-${width}.png`) })
+  }
+}
+
+/** Ann's page files the good state by itself, and then the mistake. */
+async function makeMistake(): Promise<Page> {
+  const ann = await visit(url, '<i>Ann</i>')
+  await ann.evaluate((word) => replace(word), good)
+  await expect.poll(() => list(ann)).toHaveLength(1)
+  await ann.evaluate((word) => replace(word), junk)
+  await expect.poll(() => list(ann)).toHaveLength(2)
+  await expect(statusOf(ann)).toHaveText('Saved')
+  return ann
+}
+
+it('a new device restores what no person has saved by hand, and undoes that', async () => {
+  const ann = await makeMistake()
+  const link = ann.url()
+  await ann.close()
+  const ben = await visit(link, 'Ben')
+  await has(ben, junk)
+  await openVersions(ben)
+  await expect(ben.getByRole('listitem').last()).toContainText('Before a large deletionSaved by <i>Ann</i>')
+  await picture(ben, 'list')
+  await askToRestore(ben)
+  await press(ben, 'Cancel')
+  await has(ben, junk)
+  await askToRestore(ben)
+  await picture(ben, 'question')
+  await press(ben, 'Restore for everyone')
+  await expect(ben.getByRole('alert')).toContainText('The room is back at the version of')
+  await has(ben, good)
+  await expect(ben.getByRole('listitem').filter({ hasText: 'Before a restore' })).toHaveCount(1)
+  await picture(ben, 'restored')
+
+  await press(ben, 'Menu')
+  await openVersions(ben)
+  await press(ben, 'Undo')
+  await expect(ben.getByRole('alert')).toHaveText('The restore is undone.')
+  await has(ben, junk)
+})
+
+it('two people restore at once, and a restore that is cut off is repeated: the text is there once', async () => {
+  const ann = await makeMistake()
+  const ben = await visit(ann.url(), 'Ben')
+  for (const page of [ann, ben]) await openVersions(page).then(() => askToRestore(page))
+  await Promise.all([ann, ben].map((page) => press(page, 'Restore for everyone')))
+  for (const page of [ann, ben]) await page.getByRole('button', { name: 'Undo' }).waitFor()
+  for (const page of [ann, ben]) await has(page, good)
+
+  await ann.evaluate((word) => replace(word), junk)
+  await has(ben, junk)
+  await askToRestore(ann)
+  await press(ann, 'Restore for everyone')
+  // The keys come first, so the page ends in mid-restore.
+  await ann.waitForFunction((key) => room.store.observeAll('').current.has(key), good)
+  await ann.reload()
+  await askToRestore(ben)
+  await press(ben, 'Restore for everyone')
+  await ben.getByRole('button', { name: 'Undo' }).waitFor()
+  for (const page of [ann, ben]) {
+    await expect(statusOf(page)).toHaveText('Saved')
+    await has(page, good)
+  }
+})
+
+it("a phone whose clock is a year ahead dates its version by the server's clock", async () => {
+  const ann = await makeMistake()
+  const [link, since] = [ann.url(), Date.now()]
+  await ann.close()
+  const phone = await visit(link, 'Ben', 365 * 86_400_000)
+  await phone.evaluate(() => versions().save('<b>Mine</b>'))
+  const all = await list(phone)
+  // The header `Date` has whole seconds.
+  expect([all.length, (all[0]?.at ?? 0) > since - 2_000, (all[0]?.at ?? 0) < Date.now() + 2_000]).toEqual([
+    3,
+    true,
+    true,
+  ])
+  await openVersions(phone)
+  await expect(phone.getByRole('listitem').first()).toContainText('<b>Mine</b>')
+})
