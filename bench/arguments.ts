@@ -49,6 +49,7 @@ const coreNames = [
   'mailbox',
   'mailbox-cost',
   'mailbox-changes',
+  'versions',
   'guests',
   'returning',
   'guest-game',

@@ -62,6 +62,7 @@ import { benchTraffic } from './traffic.js'
 import { benchTransfer } from './transfer.js'
 import { benchUpdates } from './updates.js'
 import { benchVariables } from './variables.js'
+import { benchVersions } from './versions.js'
 import { reasonOf } from './waiting.js'
 import { benchWaitingWrites } from './waiting-writes.js'
 
@@ -128,6 +129,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('mailbox')) add(await benchMailbox(folder, args))
     if (args.cores.includes('mailbox-changes')) add(await benchMailboxChanges(folder, args.cases))
     if (args.cores.includes('mailbox-cost')) add(await benchMailboxCost(folder, args.seconds))
+    if (args.cores.includes('versions')) add(await benchVersions())
     if (args.cores.includes('guests')) {
       add(await benchGuestStart(folder, args.rounds))
       add(await benchAudience(folder, args.rounds, args.seconds))

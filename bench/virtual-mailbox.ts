@@ -46,7 +46,8 @@ export class VirtualMailbox {
   readonly #clock: Clock
   readonly #secret: string
   readonly #changes: boolean
-  readonly #copies = new Map<string, Uint8Array>()
+  /** By the name of a box, its copies. The first box is the room's own. */
+  readonly #boxes = new Map<string, Map<string, Uint8Array>>()
   readonly #documents: Map<string, Doc>[] = []
   #traffic = noTraffic()
 
@@ -79,7 +80,7 @@ export class VirtualMailbox {
   /** The traffic since the last call. */
   takeTraffic(): Traffic {
     const traffic = this.#traffic
-    this.#traffic = { ...noTraffic(), mostCopies: this.#copies.size }
+    this.#traffic = { ...noTraffic(), mostCopies: [...this.#boxes.values()][0]?.size ?? 0 }
     return traffic
   }
 
@@ -144,26 +145,33 @@ export class VirtualMailbox {
       return tab.isClosed ? new Promise(() => {}) : value
     }
     return {
-      list: () => carry('up', idBytes).then(() => answer([...this.#copies.keys()], this.#copies.size * idBytes)),
-      get: async (_box: string, id: string) => {
+      list: (box) =>
+        carry('up', idBytes).then(() => answer([...this.#copiesOf(box).keys()], this.#copiesOf(box).size * idBytes)),
+      get: async (box: string, id: string) => {
         await carry('up', 2 * idBytes)
-        const copy = this.#copies.get(id)
+        const copy = this.#copiesOf(box).get(id)
         return answer(copy, copy?.length ?? 0)
       },
-      put: async (_box: string, id: string, copy: Uint8Array, replaces: string[]) => {
+      put: async (box: string, id: string, copy: Uint8Array, replaces: string[]) => {
         const { copyBytes, copies } = defaultMailboxLimits
         if (copy.length > copyBytes) throw this.#refuse('too-large', tooLargeMessage(copy.length, copyBytes))
         this.#traffic.puts += 1
         await carry('up', copy.length + (2 + replaces.length) * idBytes)
         if (tab.isClosed && copy.length > keepaliveMax) return answer(undefined, 0)
-        const kept = [...this.#copies.keys()].filter((one) => one !== id && !replaces.includes(one))
+        const kept = [...this.#copiesOf(box).keys()].filter((one) => one !== id && !replaces.includes(one))
         if (kept.length >= copies) throw this.#refuse('limit', `the box has ${copies} copies`)
-        for (const one of replaces) this.#copies.delete(one)
-        this.#copies.set(id, copy)
-        this.#traffic.mostCopies = Math.max(this.#traffic.mostCopies, this.#copies.size)
+        for (const one of replaces) this.#copiesOf(box).delete(one)
+        this.#copiesOf(box).set(id, copy)
+        this.#traffic.mostCopies = Math.max(this.#traffic.mostCopies, this.#copiesOf(box).size)
         return answer(undefined, 0)
       },
     }
+  }
+
+  #copiesOf(box: string): Map<string, Uint8Array> {
+    const copies = this.#boxes.get(box) ?? new Map<string, Uint8Array>()
+    this.#boxes.set(box, copies)
+    return copies
   }
 
   #refuse(reason: 'too-large' | 'limit', message: string): MailboxError {
