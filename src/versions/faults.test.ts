@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto'
 import { expect, it } from 'vitest'
 import { LimitExceededError, RoomLeftError } from '../index.js'
-import { observeSaving } from '../mailbox/index.js'
-import { keepVersions, VersionsError } from './index.js'
+import { MailboxError, observeSaving } from '../mailbox/index.js'
+import { keepVersions } from './index.js'
 import { good, junk, LimitedStorage, minute, planOffice } from './test-office.js'
 
 const noise = (bytes: number) => new Uint8Array(randomBytes(bytes))
@@ -130,9 +130,9 @@ it('refuses wrong arguments, a room without a mailbox, and calls after the room 
   await expect(versions.delete('id' as never)).rejects.toThrow(/^ids: expected an array/)
   await expect(versions.restore(1 as never)).rejects.toThrow(/^id: expected the id/)
   await expect(versions.restore('id', { only: [] as never })).rejects.toThrow(/^options.only: expected a function/)
-  await expect(versions.restore('../id')).rejects.toMatchObject({ reason: 'gone', code: 'conflict' })
+  await expect(versions.restore('../id')).rejects.toMatchObject({ code: 'conflict' })
   const plain = await done(network.page().join('plain'))
-  expect(() => keepVersions(plain)).toThrow(VersionsError)
+  expect(() => keepVersions(plain)).toThrow(MailboxError)
   await done(room.leave())
   await expect(versions.list()).rejects.toThrow(RoomLeftError)
 })

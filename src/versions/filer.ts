@@ -2,8 +2,7 @@
 import type { EntryPeer } from '../client/entry-peer.js'
 import type { Room } from '../client/room.js'
 import type { Timer } from '../shared/instant.js'
-import { VersionsError } from './error.js'
-import { mailboxOf, whenSaved } from './room-saving.js'
+import { hasKeeper, mailboxOf, whenSaved } from './room-saving.js'
 import type { Shelf } from './shelf.js'
 import type { State } from './state.js'
 
@@ -77,7 +76,7 @@ export class Filer {
   async #step(): Promise<number | undefined> {
     const { peer, shelf, every, room, capture, inTurn } = this.#parts
     const obstacle = await whenSaved(room(), pauseWithin).catch((error: Error) => error)
-    if (obstacle && (obstacle instanceof VersionsError || room().status === 'left' || room().error)) throw obstacle
+    if (obstacle && (hasKeeper(room()) || room().status === 'left' || room().error)) throw obstacle
     // `observeSaving` tells of the room's own obstacle.
     if (obstacle) return this.#soon
     const last = (await shelf.list()).at(-1)
@@ -105,7 +104,7 @@ export class Filer {
     this.#hasWorked = false
     if (room().status === 'left' || room().error) return undefined
     onError(error)
-    this.#isOver = error instanceof VersionsError
+    this.#isOver = hasKeeper(room())
     return every * 2 ** this.#failures++
   }
 

@@ -39,7 +39,7 @@ const kept = /* @__PURE__ */ new WeakMap<Shared, Versions>()
  * them, with the content that was deleted since.
  *
  * All calls of a page for one room return the same object, with the options of the first call. Throws `TypeError` or
- * `RangeError` for wrong arguments, and `VersionsError` for a room without a mailbox.
+ * `RangeError` for wrong arguments, and `MailboxError` with the reason `no-mailbox` for a room without one.
  */
 export function keepVersions<P, S>(room: Room<P, S>, options?: VersionsOptions): Versions {
   const mailbox: object & { [sharedKey]?: Shared } = mailboxOf(room)

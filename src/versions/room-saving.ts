@@ -2,21 +2,25 @@
 import { peerOf } from '../client/entry-peer.js'
 import { RoomLeftError } from '../client/errors.js'
 import type { Room } from '../client/room.js'
+import { MailboxError } from '../mailbox/error.js'
 import type { PageMailbox } from '../mailbox/page-mailbox.js'
-import { VersionsError } from './error.js'
 
-/** Throws `TypeError` for anything but a room, and `VersionsError` for one without a mailbox. */
+/** Throws `TypeError` for anything but a room, and `MailboxError` for one without a mailbox. */
 export function mailboxOf(room: unknown): PageMailbox {
   const { mailbox } = peerOf(room)
-  if (!mailbox) throw new VersionsError('no-mailbox', 'versions need a mailbox: join with the option mailbox')
+  if (!mailbox) throw new MailboxError('no-mailbox', 'versions need a mailbox: join with the option mailbox')
   return mailbox as PageMailbox
 }
 
-/** Throws `RoomLeftError`, the error of a room that has failed, or `VersionsError`. */
+export function hasKeeper(room: unknown): boolean {
+  return mailboxOf(room).status.current.state === 'unused'
+}
+
+/** Throws `RoomLeftError`, the error of a room that has failed, or `MailboxError` in a room with a keeper. */
 export function checkRoom(room: Room<unknown, unknown>): void {
   if (room.status === 'left' || room.error) throw room.error ?? new RoomLeftError()
-  if (mailboxOf(room).status.current.state === 'unused')
-    throw new VersionsError('keeper', 'a room with a keeper has no versions: back up the directory of its keeper')
+  if (hasKeeper(room))
+    throw new MailboxError('no-mailbox', 'a room with a keeper has no versions: back up the directory of its keeper')
 }
 
 /**

@@ -26,7 +26,7 @@ it('a room with a keeper says so, in each call and in `onError`', async () => {
   const { url } = await start({ keep: { directory: newFolder(), log() {} } })
   const room = await join('trip', { ...usual, signaling: url, mailbox: mailbox(url) })
   onTestFinished(() => room.leave())
-  const refusal = { name: 'VersionsError', reason: 'keeper', code: 'unsupported' }
+  const refusal = { name: 'MailboxError', reason: 'no-mailbox', message: expect.stringContaining('keeper') }
   expect(await new Promise((onError) => keepVersions(room, { onError }))).toMatchObject(refusal)
   await expect(keepVersions(room).save()).rejects.toMatchObject(refusal)
   await expect(keepVersions(room).list()).rejects.toMatchObject(refusal)

@@ -3,13 +3,12 @@
  * is JSON: the head of a version, whose export is the `letter`, or `{ index }` with the entries of all versions.
  */
 import { concatBytes } from '@noble/hashes/utils.js'
-import { IncompatiblePeerError } from '../client/errors.js'
+import { ComityError, IncompatiblePeerError } from '../client/errors.js'
 import type { MailboxGround } from '../client/page/mailbox.js'
 import { MailboxError } from '../mailbox/error.js'
 import type { PageMailbox } from '../mailbox/page-mailbox.js'
 import { type BoxKeys, contentBytesMax, idOf, keysOf } from '../mailbox/seal.js'
 import { replacesMax } from '../shared/mailbox.js'
-import { VersionsError } from './error.js'
 import { serverTime } from './server-time.js'
 import type { State } from './state.js'
 import { type Entry, thin } from './thin.js'
@@ -60,7 +59,8 @@ export class Shelf {
     const isId = /^[\da-f]{64}$/.test(id)
     const found = isId ? await this.#get(id) : undefined
     if (found instanceof Error) throw found
-    if (!found?.length) throw new VersionsError('gone', 'the room has no such version: it was deleted, or has expired')
+    if (!found?.length)
+      throw new ComityError('conflict', 'the room has no such version: it was deleted, or has expired')
     return found
   }
 

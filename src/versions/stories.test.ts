@@ -40,23 +40,27 @@ it('two people restore at once, and the text is there once', async () => {
   expect([await ann.content(), await ben.content()]).toEqual([good, good])
 })
 
-const instants = Array.from({ length: 40 }, (_, i) => i * 15)
+/** Ms after its start. A restore takes about 170 in this network. */
+const instants = Array.from({ length: 40 }, (_, i) => i * 5)
 
-it.each(everyNth(instants, 4))('a restore is cut off after %i ms and repeated: the text is there once', async (ms) => {
-  const { makeMistake, enter, network } = await planOffice()
-  const { ann, id } = await makeMistake()
-  ann.versions.restore(id).catch(() => {})
-  await network.advance(ms)
-  network.goOffline('ann')
-  await network.advance(500)
-  await ann.crash()
-  const ben = await enter('ben')
-  await ben.restore(id)
-  network.goOnline('ann')
-  const again = await enter('ann')
-  await network.advance(10_000)
-  expect([await again.content(), await ben.content()]).toEqual([good, good])
-})
+it.each(everyNth(instants, 8, 4))(
+  'a restore is cut off after %i ms and repeated: the text is there once',
+  async (ms) => {
+    const { makeMistake, enter, network } = await planOffice()
+    const { ann, id } = await makeMistake()
+    ann.versions.restore(id).catch(() => {})
+    await network.advance(ms)
+    network.goOffline('ann')
+    await network.advance(500)
+    await ann.crash()
+    const ben = await enter('ben')
+    await ben.restore(id)
+    network.goOnline('ann')
+    const again = await enter('ann')
+    await network.advance(10_000)
+    expect([await again.content(), await ben.content()]).toEqual([good, good])
+  },
+)
 
 it('edits of a restore that only one disk has count once when that browser returns', async () => {
   const { makeMistake, enter, network, until } = await planOffice()
@@ -188,7 +192,7 @@ it('text that was deleted on purpose is in no version once its versions are dele
   const ben = await enter('ben')
   const left = await ben.list()
   expect([left.length, await has(ben, left[0]?.id ?? '')]).toEqual([1, false])
-  await expect(done(ben.versions.export(id))).rejects.toMatchObject({ name: 'VersionsError', reason: 'gone' })
+  await expect(done(ben.versions.export(id))).rejects.toMatchObject({ code: 'conflict' })
   // The version and the index.
   expect([...doubles.mailbox.boxes.values()].at(-1)?.size).toBe(2)
 })

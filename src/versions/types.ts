@@ -32,8 +32,9 @@ export interface RestoreOptions {
 }
 
 /**
- * The versions of one room. Each call needs the server, and rejects with `MailboxError` if that fails or refuses. It also
- * rejects with `VersionsError`, `RoomLeftError`, and `TypeError` for wrong arguments.
+ * The versions of one room. Each call needs the server, and rejects with `MailboxError` if that fails or refuses. Its reason
+ * is `no-mailbox` in a room with a keeper. A call also rejects with the code `conflict` for a version that is gone, with
+ * `RoomLeftError`, and with `TypeError` for wrong arguments.
  */
 export interface Versions {
   /**

@@ -119,9 +119,9 @@ export class VersionList {
   }
 
   #explain(error: unknown): string {
-    const { reason } = Object(error)
+    const { reason, code } = Object(error)
     if (reason === 'unreachable') return this.#words.unreachable
-    return reason === 'gone' ? this.#words.gone : this.#barWords.error(asError(error))
+    return code === 'conflict' ? this.#words.gone : this.#barWords.error(asError(error))
   }
 }
 
