@@ -114,6 +114,7 @@ export class Bar {
   addToMenu(part: HTMLElement): void {
     this.#added = part
     this.#menu.hidden = false
+    if (this.#pressed === this.#menu) this.#show(this.#menu, this.#menuParts())
   }
 
   /** The room has not opened. The menu stays, since it leads to another one. */
