@@ -132,7 +132,7 @@ describe('the tarball', () => {
   })
 
   it('has modules whose characters have the lines and columns of the sources', () => {
-    const bundled = /^dist\/worker\.js$|worker-source\.js$|\/(simple-peer|sha256|fflate|send)\.js$/
+    const bundled = /^dist\/worker\.js$|worker-source\.js$|\/(simple-peer|sha256|fflate|send|earlier-versions)\.js$/
     const moved = files.filter((file) => {
       if (!file.endsWith('.js') || bundled.test(file)) return false
       const source = readFileSync(join(root, file.replace(/^dist(.*?)(\.copy|\.mailbox)?\.js$/, 'src$1.ts')), 'utf8')
