@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { DirectoryStore } from './directory.js'
@@ -97,6 +97,19 @@ describe('[X5] the order of arrival', () => {
     const store = await open(folder)
     for (const copy of [a, b, c]) await add(store, copy)
     for (const [days, { id }] of [a, b, c].entries()) age(join(folder, box, id), days)
+    expect(await (await open(folder)).list(box)).toEqual([a.id, b.id, c.id])
+  })
+
+  test.each([
+    ['CRLF', '\r\n'],
+    ['trailing spaces', ' \t\n'],
+  ])('outlives an editor that gives its file %s', async (_, lineEnd) => {
+    const folder = newFolder()
+    const store = await open(folder)
+    for (const copy of [a, b, c]) await add(store, copy)
+    for (const [days, { id }] of [a, b, c].entries()) age(join(folder, box, id), days)
+    const file = join(folder, box, 'order')
+    writeFileSync(file, readFileSync(file, 'utf8').replaceAll('\n', lineEnd))
     expect(await (await open(folder)).list(box)).toEqual([a.id, b.id, c.id])
   })
 

@@ -223,7 +223,8 @@ export class DirectoryStore implements BoxStore {
     const names = known ?? (await this.#disk.names(folder).catch(unlessMissing)) ?? []
     const ids = names.filter(isName).sort()
     const text = ids.length > 1 ? await this.#disk.read(join(folder, orderName)).catch(unlessMissing) : undefined
-    const order = new TextDecoder().decode(text).split('\n')
+    // An editor or Git may have added a CR or spaces to each line.
+    const order = new TextDecoder().decode(text).split(/\s+/)
     const files: { id: string; size: number; place: number; mtimeMs: number }[] = []
     for (const id of ids) {
       // A file that has just gone stays in the list, so that the page lists again and finds its successor.

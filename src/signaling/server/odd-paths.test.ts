@@ -23,6 +23,8 @@ test.each([
   ['1', 'switch'],
   ["'box'", 'quotes'],
   [' box', 'white space'],
+  ['boxes  # note', 'comment'],
+  ['boxes #note', 'comment'],
   // Windows allows no colon in a name.
   ...(process.platform === 'win32' ? [] : [['s3://ann:sesame@bucket/boxes', 'URL']]),
 ])('[X5] the directory %s gets a warning with the cause and the absolute path', async (path, cause) => {
@@ -36,6 +38,6 @@ test('a state file gets that warning too', async () => {
   expect(await warningsOf({ stateFile: '~/state.json' })).toEqual([expect.stringContaining(join('~', 'state.json'))])
 })
 
-test.each(['mailbox', './false', 'boxes~'])('[X5] the directory %s gets none', async (directory) => {
+test.each(['mailbox', './false', 'boxes~', 'boxes#2'])('[X5] the directory %s gets none', async (directory) => {
   expect(await warningsOf({ mailbox: { directory } })).toEqual([])
 })

@@ -4,6 +4,7 @@ import { resolve } from 'node:path'
 const mistakes: readonly (readonly [RegExp, string])[] = [
   [/^\s|\s$/, 'has white space at its start or end, such as the CR of a Windows line end'],
   [/^["'“”„‘’]|["'“”‘’]$/, 'has quotes, which no shell has removed'],
+  [/\s#/, 'has a comment, which needs a line of its own in a file of variables'],
   [/^~/, 'begins with ~, which only a shell turns into the home folder, and not after "="'],
   [/^(\$\{?\w|%\w+%)/, 'begins with a variable that no shell has replaced'],
   [/^[a-z][a-z\d+.-]+:\/\//i, 'is a URL, but has to be a path on this machine'],
