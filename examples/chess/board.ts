@@ -27,6 +27,7 @@ export class Board {
   #squares: readonly Square[] = SQUARES
   #chess = new Chess()
   #plies: Game['plies'] = []
+  #turn = 0
   /** The side that this page may move now. */
   #mover: Color | null = null
   #selected: Square | null = null
@@ -54,6 +55,7 @@ export class Board {
     this.#squares = me === 'b' ? [...SQUARES].reverse() : SQUARES
     this.#chess = new Chess(fenOf(game))
     this.#plies = game.plies
+    this.#turn = game.turn
     this.#mover = mover
     this.#draw()
   }
@@ -84,14 +86,14 @@ export class Board {
 
   /** Moves the selected piece to this square if it can go there. Otherwise selects the square's piece, or none. */
   async #choose(to: Square | undefined): Promise<void> {
-    const [from, after] = [this.#selected, this.#plies.length]
+    const [from, turn] = [this.#selected, this.#turn]
     const move = from && this.#chess.moves({ square: from, verbose: true }).find((one) => one.to === to)
     this.#selected = to && this.#chess.get(to)?.color === this.#mover ? to : null
     this.#draw()
     if (!move) return
     const promotion = move.isPromotion() ? await askPromotion(move.color) : undefined
     if (promotion === '') return
-    this.#onMove({ type: 'move', after, from: move.from, to: move.to, ...(promotion && { promotion }) })
+    this.#onMove({ type: 'move', turn, from: move.from, to: move.to, ...(promotion && { promotion }) })
   }
 
   #press(event: KeyboardEvent, index: number): void {

@@ -2,7 +2,7 @@
 import { createSecret, join, type Room, type Waiting } from 'comity'
 import { mailbox } from 'comity/mailbox'
 import { type Replicated, replicate } from 'comity/reducer'
-import { type Action, colorOf, type Game, initial, isTimeUp, reduce } from './rules.js'
+import { type Action, colorOf, type Game, initial, isTimeUp, migrate, reduce, version } from './rules.js'
 
 /** Set by the build. */
 declare const SIGNALING_URL: string
@@ -33,7 +33,7 @@ export async function openTable(invitation: string | null, { onWaiting, onError 
     role: 'learner', // a spectator has no vote, so the game goes on while it sleeps
     onWaiting,
   })
-  const game = replicate(room, 'game', { initial, reduce, onError })
+  const game = replicate(room, 'game', { initial, reduce, version, migrate, onError })
 
   // A seat belongs to `room.user`, which all tabs of a browser share. The pages of a player offer their vote.
   const stop = game.subscribe(() => {

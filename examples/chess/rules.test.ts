@@ -1,16 +1,29 @@
 import { Chess, type Square } from 'chess.js'
 import { describe, expect, it } from 'vitest'
-import { type Action, colorOf, fenOf, type Game, initial, reduce, timeLeft, turnOf } from './rules.js'
+import {
+  type Action,
+  colorOf,
+  fenOf,
+  type Game,
+  initial,
+  migrate,
+  reduce,
+  timeLeft,
+  turnOf,
+  type Word,
+} from './rules.js'
 
 const pace = { base: 60_000, increment: 2_000 }
-const by = (user: string, game: Game, action: Action, time = 0): Game => reduce(game, action, { user, time })
+/** A word without a turn is said in the present one. */
+const by = (user: string, game: Game, action: Action | Word, time = 0): Game =>
+  reduce(game, { turn: game.turn, ...action } as Action, { user, time })
 const waiting = by('ann', initial, { type: 'sit', name: 'Ann', pace })
 const fresh = by('ben', waiting, { type: 'sit', name: 'Ben' })
 const sansOf = ({ plies }: Game): string[] => plies.map(({ san }) => san)
 
-function moveOf({ plies }: Game, text: string): Action {
+function moveOf({ turn }: Game, text: string): Action {
   const [from, to] = [text.slice(0, 2), text.slice(2, 4)] as [Square, Square]
-  return { type: 'move', after: plies.length, from, to, ...(text[4] && { promotion: text[4] }) }
+  return { type: 'move', turn, from, to, ...(text[4] && { promotion: text[4] }) }
 }
 
 /** Plays moves such as `e2e4 a7a8q`, each by the player whose turn it is. */
@@ -46,7 +59,7 @@ describe('seats', () => {
     expect(() => by('ann', initial, { type: 'sit', name: 'Ann', pace: { ...pace, base } })).toThrow('above zero')
   })
 
-  it.each<Action>([
+  it.each<Action | Word>([
     moveOf(fresh, 'e2e4'),
     { type: 'resign' },
     { type: 'decline' },
@@ -62,6 +75,11 @@ describe('a move', () => {
     expect(() => play(waiting, 'e2e4')).toThrow('needs a second player')
     expect(() => by('ben', fresh, moveOf(fresh, 'e7e5'))).toThrow('not your turn')
     for (const move of ['e2e5', 'e7e5', 'z9z9']) expect(() => play(fresh, move)).toThrow('not legal')
+  })
+
+  it('follows a game that was stored without turns', () => {
+    const { turn, firstTurn, ...stored } = play(fresh, 'e2e4')
+    expect(play(migrate(stored as Game), 'e7e5')).toEqual(play(fresh, 'e2e4 e7e5'))
   })
 
   it('is refused if it was chosen in an earlier position', () => {
@@ -145,7 +163,7 @@ describe('an offer', () => {
 
   it('is not accepted by its own player, twice, or as another wish', () => {
     expect(by('ann', asked, { type: 'offer', wish: 'undo' })).toEqual(asked)
-    const accept: Action = { type: 'accept', wish: 'undo' }
+    const accept: Word = { type: 'accept', wish: 'undo' }
     expect(() => by('ann', asked, accept)).toThrow('no longer open')
     expect(() => by('ben', by('ben', asked, accept), accept)).toThrow('no longer open')
     expect(() => by('ben', asked, { type: 'accept', wish: 'draw' })).toThrow('no longer open')
@@ -164,13 +182,29 @@ describe('an offer', () => {
   })
 
   it('that crosses the same one is an agreement, except to undo', () => {
-    const draw: Action = { type: 'offer', wish: 'draw' }
+    const draw: Word = { type: 'offer', wish: 'draw' }
     expect(by('ben', by('ann', opened, draw), draw).result).toEqual({ winner: null, by: 'agreement' })
     expect(() => by('ben', asked, { type: 'offer', wish: 'undo' })).toThrow('offer first')
   })
 
+  it('of an undo does not bring back a move that was chosen in that position before', () => {
+    const late = moveOf(play(fresh, 'e2e4 e7e5'), 'd2d4')
+    const undone = by('ben', asked, { type: 'accept', wish: 'undo' })
+    expect(() => by('ann', undone, late)).toThrow('position has changed')
+  })
+
+  it('of a rematch refuses a late resignation from the game before', () => {
+    const game = by('ben', by('ann', over, { type: 'offer', wish: 'rematch' }), { type: 'accept', wish: 'rematch' })
+    expect(() => by('ann', game, { type: 'resign', turn: over.turn })).toThrow('That game is over')
+  })
+
   it('of a rematch gives a new game with the colors swapped', () => {
     const game = by('ben', by('ann', over, { type: 'offer', wish: 'rematch' }), { type: 'accept', wish: 'rematch' })
-    expect(game).toEqual({ ...fresh, seats: { w: fresh.seats.b, b: fresh.seats.w } })
+    expect(game).toEqual({
+      ...fresh,
+      turn: over.turn + 1,
+      firstTurn: over.turn + 1,
+      seats: { w: fresh.seats.b, b: fresh.seats.w },
+    })
   })
 })

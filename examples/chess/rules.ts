@@ -33,6 +33,10 @@ export interface Game {
   readonly seats: Readonly<Record<Color, Player | null>>
   readonly pace: Pace
   readonly plies: readonly Ply[]
+  /** Rises with each move, undo and rematch, so no number comes twice. */
+  readonly turn: number
+  /** The turn with which this game began. */
+  readonly firstTurn: number
   /** The time that each side had left at `since`, ms. */
   readonly clocks: Readonly<Record<Color, number>>
   /** When the running clock was started, by the room's clock. Null before the first move and after the end. */
@@ -41,22 +45,26 @@ export interface Game {
   readonly result: Result | null
 }
 
-/** `after` is the number of plies that the player saw. A late move from a second tab is refused by it. */
-export type Move = { type: 'move'; after: number; from: Square; to: Square; promotion?: string }
+/** `turn` is the one that the player saw. A late move, as from a phone that was offline, is refused by it. */
+export type Move = { type: 'move'; turn: number; from: Square; to: Square; promotion?: string }
 
 /** The first player to sit down chooses the pace. */
-export type Action =
-  | { type: 'sit'; name: string; pace?: Pace }
-  | Move
-  | { type: 'offer' | 'accept'; wish: Wish }
-  | { type: 'decline' | 'resign' | 'time' }
+export type Action = { type: 'sit'; name: string; pace?: Pace } | Move | (Word & { turn: number }) | { type: 'time' }
+
+/** What a player says beside the board. It counts in each turn of the game in which it was said. */
+export type Word = { type: 'offer' | 'accept'; wish: Wish } | { type: 'decline' | 'resign' }
 
 export const colorNames: Readonly<Record<Color, string>> = { w: 'White', b: 'Black' }
 /** Longest name of a player, code units: it fits beside a clock on a phone. */
 const nameMax = 20
 const tenMinutes = 600_000
 
-export const initial: Game = newGame({ w: null, b: null }, { base: tenMinutes, increment: 0 })
+export const initial: Game = newGame({ w: null, b: null }, { base: tenMinutes, increment: 0 }, 0)
+
+/** Raise it with each release that changes the rules. */
+export const version = 1
+/** A game of version 0 has no turns. */
+export const migrate = (game: Game): Game => ({ ...game, turn: game.plies.length, firstTurn: 0 })
 
 /** Returns the game after an action of `user` at `time`, ms. Throws an `Error` with a sentence for the player. */
 export function reduce(game: Game, action: Action, { user, time }: { user: string; time: number }): Game {
@@ -67,6 +75,7 @@ export function reduce(game: Game, action: Action, { user, time }: { user: strin
 
   const color = colorOf(game, user)
   if (!color) throw new Error('Only the two players can do that.')
+  if (action.turn < game.firstTurn) throw new Error('That game is over.')
   switch (action.type) {
     case 'move':
       return move(game, color, action, time)
@@ -123,8 +132,9 @@ export function mayWish(game: Game, color: Color, wish: Wish): boolean {
   return wish === 'draw' && isPlaying(game)
 }
 
-function newGame(seats: Game['seats'], pace: Pace): Game {
-  return { seats, pace, plies: [], clocks: { w: pace.base, b: pace.base }, since: null, offer: null, result: null }
+function newGame(seats: Game['seats'], pace: Pace, turn: number): Game {
+  const clocks = { w: pace.base, b: pace.base }
+  return { seats, pace, plies: [], turn, firstTurn: turn, clocks, since: null, offer: null, result: null }
 }
 
 function checkPlaying(game: Game): void {
@@ -138,13 +148,13 @@ function sit(game: Game, user: string, name: string, { base, increment }: Pace =
   if (game.seats.w) return { ...game, seats: { ...game.seats, b: player } }
   if (!(Number.isInteger(base) && base > 0 && Number.isInteger(increment) && increment >= 0))
     throw new Error('The clocks need a time above zero.')
-  return newGame({ w: player, b: null }, { base, increment })
+  return newGame({ w: player, b: null }, { base, increment }, game.turn)
 }
 
-function move(game: Game, color: Color, { after, from, to, promotion }: Move, time: number): Game {
+function move(game: Game, color: Color, { turn, from, to, promotion }: Move, time: number): Game {
   checkPlaying(game)
   if (color !== turnOf(game)) throw new Error('It is not your turn.')
-  if (after !== game.plies.length) throw new Error('The position has changed. Choose your move again.')
+  if (turn !== game.turn) throw new Error('The position has changed. Choose your move again.')
   const board = new Chess(fenOf(game))
   let san: string
   try {
@@ -156,7 +166,7 @@ function move(game: Game, color: Color, { after, from, to, promotion }: Move, ti
   const clocks = { ...game.clocks, [color]: timeLeft(game, color, time) + game.pace.increment }
   // A move declines the opponent's offer. A player's own offer of a draw stays open.
   const isKept = game.offer?.wish === 'draw' && game.offer.by === color
-  const next = { ...game, plies, clocks, since: time, offer: isKept ? game.offer : null }
+  const next = { ...game, plies, turn: turn + 1, clocks, since: time, offer: isKept ? game.offer : null }
   const result = resultOf(board, plies)
   return result ? end(next, result, time) : next
 }
@@ -188,11 +198,12 @@ function offer(game: Game, color: Color, wish: Wish, time: number): Game {
 }
 
 function grant(game: Game, wish: Wish, asker: Color, time: number): Game {
-  if (wish === 'rematch') return newGame({ w: game.seats.b, b: game.seats.w }, game.pace)
+  if (wish === 'rematch') return newGame({ w: game.seats.b, b: game.seats.w }, game.pace, game.turn + 1)
   if (wish === 'draw') return end(game, { winner: null, by: 'agreement' }, time)
   // The asker's last move goes, with the reply if there is one. Time that was used stays used.
   const plies = game.plies.slice(0, turnOf(game) === asker ? -2 : -1)
-  return { ...game, plies, clocks: clocksAt(game, time), since: plies.length > 0 ? time : null, offer: null }
+  const since = plies.length > 0 ? time : null
+  return { ...game, plies, turn: game.turn + 1, clocks: clocksAt(game, time), since, offer: null }
 }
 
 function end(game: Game, result: Result, time: number): Game {

@@ -5,7 +5,7 @@ import { Board } from './board.js'
 import { ask, byId, setText } from './dom.js'
 import { openTable, type Table } from './game.js'
 import { showClocks, showPanel } from './panel.js'
-import { type Action, colorOf, initial } from './rules.js'
+import { type Action, colorOf, initial, type Word } from './rules.js'
 import { describeError, waits } from './words.js'
 
 /** Time between two drawings of the clocks, ms: short enough for even seconds. */
@@ -34,10 +34,13 @@ onSubmit('start', async (form) => {
   await open(null, { type: 'sit', name: String(form.get('name')), pace })
 })
 onSubmit('sit', (form) => act({ type: 'sit', name: String(form.get('name')) }))
-for (const wish of ['undo', 'draw', 'rematch'] as const) byId(wish).onclick = () => act({ type: 'offer', wish })
-byId('accept').onclick = () => table?.game.current.offer && act({ type: 'accept', wish: table.game.current.offer.wish })
-byId('decline').onclick = () => act({ type: 'decline' })
-byId('resign').onclick = async () => (await ask('resigning')) && act({ type: 'resign' })
+for (const wish of ['undo', 'draw', 'rematch'] as const) byId(wish).onclick = () => say({ type: 'offer', wish })
+byId('accept').onclick = () => table?.game.current.offer && say({ type: 'accept', wish: table.game.current.offer.wish })
+byId('decline').onclick = () => say({ type: 'decline' })
+byId('resign').onclick = async () => {
+  const turn = table?.game.current.turn
+  if (await ask('resigning')) say({ type: 'resign' }, turn)
+}
 byId('copy').onclick = async () => {
   byId<HTMLInputElement>('link').select()
   const copied = navigator.clipboard.writeText(location.href).then(() => 'Copied')
@@ -90,6 +93,10 @@ function follow(table: Table): void {
 function act(action: Action): void {
   setText('error', '')
   table?.game.dispatch(action).catch(showError)
+}
+
+function say(word: Word, turn = table?.game.current.turn ?? 0): void {
+  act({ ...word, turn })
 }
 
 function onSubmit(id: string, handle: (form: FormData) => unknown): void {

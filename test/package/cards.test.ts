@@ -31,8 +31,8 @@ beforeAll(async () => {
   project.write('src/dealer.ts', project.read('src/dealer.ts').replace(/= replicate\(.*/, `$&; ${probe}`))
   const guestPage = project.read('src/guest-page.tsx')
   project.write('src/guest-page.tsx', guestPage.replace('if (error)', 'Object.assign(globalThis, { table }); $&'))
-  const version = `const version: number = Reflect.get(globalThis, 'deployed') ?? 1`
-  project.write('src/rules.ts', project.read('src/rules.ts').replace('const version = 1', version))
+  const version = `const version: number = Reflect.get(globalThis, 'deployed') ?? 2`
+  project.write('src/rules.ts', project.read('src/rules.ts').replace('const version = 2', version))
   await project.install((await pack(project.folder)).tarball)
   await project.run('npm', 'run', 'build')
   const args = [project.own('comity'), 'serve', 'dist', '--host', '127.0.0.1', '--port', '0', '--state', '']
@@ -115,12 +115,12 @@ async function scanAgain({ laptop, phones }: Party, player: Device): Promise<voi
 
 /** The phone loads the app with a higher `version`, as after a deploy. */
 async function loadNewerRules(laptop: Device, phone: Device): Promise<void> {
-  await phone.page.addInitScript('globalThis.deployed = 2')
+  await phone.page.addInitScript('globalThis.deployed = 3')
   await phone.page.reload()
   await expect(phone.banner).toHaveText('The game was updated. Reload the page on the table.')
   await expect(laptop.banner).toHaveText('The game was updated. Reload to play on.')
   for (const device of [laptop, phone]) await device.shoot('newer-rules')
-  await laptop.page.addInitScript('globalThis.deployed = 2')
+  await laptop.page.addInitScript('globalThis.deployed = 3')
   await laptop.page.reload()
   expect(await phone.hand()).not.toEqual([])
   await allSay([laptop, phone], '')

@@ -179,7 +179,7 @@ describe.skipIf(process.platform === 'win32')('a room with a mailbox', { timeout
   it('[X3] three people who never meet count, take a seat, vote and play chess as in one room', async () => {
     const { ann, ben, cy, link } = await found()
     await leave(ann)
-    const move = (after: number, from: Square, to: Square): Action => ({ type: 'move', after, from, to })
+    const move = (turn: number, from: Square, to: Square): Action => ({ type: 'move', turn, from, to })
     const visits: [Visitor, Action | null][] = [
       [ben, { type: 'sit', name: 'Ben' }],
       [cy, null],

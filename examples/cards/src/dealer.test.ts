@@ -48,9 +48,9 @@ it("lets a player move after a scan of the spectators' code, and no spectator", 
   const { tickets, scan, ann } = await begin()
   ann.table.leave()
   const [again, spectator] = [await scan('ann', tickets.spectator), await scan('cy', tickets.spectator)]
-  await again.game.dispatch({ type: 'draw' })
+  await again.game.dispatch({ type: 'draw', turnNumber: 1 })
   expect(again.game.current?.hand).toHaveLength(8)
-  await expect(spectator.game.dispatch({ type: 'pass' })).rejects.toThrow('not your turn')
+  await expect(spectator.game.dispatch({ type: 'pass', turnNumber: 1 })).rejects.toThrow('not your turn')
 })
 
 it('keeps the lobby open if the deal is refused', async () => {
@@ -63,7 +63,7 @@ it('keeps the lobby open if the deal is refused', async () => {
 it('shows a guest its own hand and the top card, and no other card or ticket', async () => {
   const { network, dealer, tickets, scan, ann, ben } = await begin()
   const spectator = await scan('cy', tickets.spectator)
-  await ann.game.dispatch({ type: 'draw' })
+  await ann.game.dispatch({ type: 'draw', turnNumber: 1 })
   await network.settle()
 
   const { players, pile } = dealer.game.confirmed

@@ -53,7 +53,7 @@ function NameForm({ send }: { send: Send }): ReactNode {
 }
 
 function Hand({ view, isInTurn, send }: { view: View; isInTurn: boolean; send: Send }): ReactNode {
-  const { hand, top, suit, hasDrawn } = view
+  const { hand, top, suit, hasDrawn, turnNumber } = view
   /** The eight for which the player is choosing a suit. A second tap puts it back. */
   const [eight, setEight] = useState<Card | null>(null)
   const playable = hand?.filter((card) => isInTurn && top && fits(card, top, suit)) ?? []
@@ -62,7 +62,7 @@ function Hand({ view, isInTurn, send }: { view: View; isInTurn: boolean; send: S
   function choose(card: Card): void {
     const isEight = rankOf(card) === '8'
     setEight(isEight && card !== eight ? card : null)
-    if (!isEight) send({ type: 'play', card })
+    if (!isEight) send({ type: 'play', card, turnNumber })
   }
 
   return (
@@ -88,7 +88,7 @@ function Hand({ view, isInTurn, send }: { view: View; isInTurn: boolean; send: S
               key={suit}
               type="button"
               aria-label={suit}
-              onClick={() => send({ type: 'play', card: eight, suit })}
+              onClick={() => send({ type: 'play', card: eight, suit, turnNumber })}
             >
               <Pip suit={suit} />
             </button>
@@ -100,7 +100,7 @@ function Hand({ view, isInTurn, send }: { view: View; isInTurn: boolean; send: S
             type="button"
             className="primary"
             disabled={!isInTurn || hasDrawn}
-            onClick={() => send({ type: 'draw' })}
+            onClick={() => send({ type: 'draw', turnNumber })}
           >
             Draw a card
           </button>
@@ -108,7 +108,7 @@ function Hand({ view, isInTurn, send }: { view: View; isInTurn: boolean; send: S
             type="button"
             className="primary"
             disabled={!isInTurn || !hasDrawn}
-            onClick={() => send({ type: 'pass' })}
+            onClick={() => send({ type: 'pass', turnNumber })}
           >
             Pass
           </button>

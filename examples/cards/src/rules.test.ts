@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest'
 import { type Action, allCards, type Card, fits, rules, type State, viewOf } from './rules'
 
-/** The user `table` is a member, and all others are guests. */
-function act(state: State, user: string, action: Action, random = (): number => 0): State {
+/** The user `table` is a member, and all others are guests. An action without a turn is made in the present one. */
+function act(state: State, user: string, given: unknown, random = (): number => 0): State {
+  const action = (given instanceof Object ? { turnNumber: state.turnNumber, ...given } : given) as Action
   return rules.reduce(state, action, { user, time: 0, random, ...(user !== 'table' && { guest: { role: 'player' } }) })
 }
 
@@ -51,11 +52,11 @@ it.each<[string, unknown, string]>([
   ['ann', null, 'no move'],
   ['ann', 8, 'no move'],
 ])('refuses %s the action %j', (user, action, refusal) => {
-  expect(() => act(game, user, action as Action)).toThrow(refusal)
+  expect(() => act(game, user, action)).toThrow(refusal)
 })
 
 it.each<unknown>(['', ' \u200b', 'Thirteen long', 7, ' A NN'])('refuses the name %j', (name) => {
-  expect(() => act(lobbyOf('ann'), 'ben', { type: 'sit', name } as Action)).toThrow(/Enter a name|is taken/)
+  expect(() => act(lobbyOf('ann'), 'ben', { type: 'sit', name })).toThrow(/Enter a name|is taken/)
 })
 
 it('seats two to six players, each once', () => {
@@ -70,6 +71,13 @@ it('gives one card in a turn, then from the pile, and then none', () => {
   const { players, pile, turn } = ['ann', 'ben', 'cy'].reduce(drawAndPass, game)
   expect(players.map(({ hand }) => hand.at(-1))).toEqual(['Ace of diamonds', '9 of hearts', '4 of clubs'])
   expect([pile, turn]).toEqual([['5 of hearts'], 'ann'])
+})
+
+it('refuses a move of an earlier turn, as from a phone that wakes', () => {
+  const { turnNumber } = viewOf(game, { user: 'ann' })
+  const later = ['ann', 'ben', 'cy'].reduce((state, user) => act(state, 'table', { type: 'skip', user }), game)
+  expect(() => act(later, 'ann', { type: 'draw', turnNumber })).toThrow('That turn is over')
+  expect(act(later, 'table', { type: 'skip', user: 'ann', turnNumber }).turn).toBe('ann')
 })
 
 it('skips players that are away, unless all are', () => {
@@ -110,7 +118,7 @@ it.each([2, 3, 4, 5, 6])('a whole game of %i loses no card, and no view has a hi
       expect(allCards.filter((card) => shown.includes(card)).sort()).toEqual([top, ...hand].sort())
     }
     const card = players.find(({ user }) => user === turn)?.hand.find((card) => fits(card, top, suit))
-    const move: Action = card ? { type: 'play', card, suit: 'clubs' } : { type: hasDrawn ? 'pass' : 'draw' }
+    const move = card ? { type: 'play', card, suit: 'clubs' } : { type: hasDrawn ? 'pass' : 'draw' }
     state = act(state, turn as string, move, random)
   }
   expect(state.players.find(({ user }) => user === state.turn)).toMatchObject({ hand: [], wins: 1 })

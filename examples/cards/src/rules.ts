@@ -12,7 +12,7 @@ export const rankOf = (card: Card): string => card.split(' of ')[0] as string
 export const suitOf = (card: Card): Suit => card.split(' of ')[1] as Suit
 
 /** Raise it with each release that changes the rules or the view. */
-export const version = 1
+export const version = 2
 /** The most players: their hands leave 21 cards to draw. */
 export const playersMax = 6
 /** The longest name, in code units: it fits under a seat. */
@@ -43,6 +43,8 @@ export interface State {
   readonly suit: Suit
   /** The user whose turn it is. Once the game is over, the winner. */
   readonly turn: string | null
+  /** Rises with each turn, also through a rematch. A move names it, so a late one counts in no later turn. */
+  readonly turnNumber: number
   readonly hasDrawn: boolean
   /** The last move, as a sentence that all may read. */
   readonly news: string
@@ -51,8 +53,8 @@ export interface State {
 /** What a player does. */
 export type Move =
   | { readonly type: 'sit'; readonly name: string }
-  | { readonly type: 'play'; readonly card: Card; readonly suit?: Suit }
-  | { readonly type: 'draw' | 'pass' }
+  | { readonly type: 'play'; readonly card: Card; readonly suit?: Suit; readonly turnNumber: number }
+  | { readonly type: 'draw' | 'pass'; readonly turnNumber: number }
 
 /** Whether a guest may send this at all. It can be any data. */
 export function isMove(action: Action): action is Move {
@@ -63,7 +65,8 @@ export function isMove(action: Action): action is Move {
 type TableAction =
   | { readonly type: 'open'; readonly tickets: Tickets }
   | { readonly type: 'deal' }
-  | { readonly type: 'skip' | 'remove'; readonly user: string }
+  | { readonly type: 'skip'; readonly user: string; readonly turnNumber: number }
+  | { readonly type: 'remove'; readonly user: string }
   | { readonly type: 'online'; readonly users: readonly string[] }
 
 export type Action = Move | TableAction
@@ -74,7 +77,7 @@ export interface Seat extends Omit<Player, 'hand'> {
   readonly isAway: boolean
 }
 
-export interface View extends Pick<State, 'phase' | 'suit' | 'turn' | 'hasDrawn' | 'news'> {
+export interface View extends Pick<State, 'phase' | 'suit' | 'turn' | 'turnNumber' | 'hasDrawn' | 'news'> {
   readonly seats: readonly Seat[]
   /** Null for a spectator. */
   readonly hand: readonly Card[] | null
@@ -84,12 +87,12 @@ export interface View extends Pick<State, 'phase' | 'suit' | 'turn' | 'hasDrawn'
 
 /** All that this user learns of the game. It names each field, so a new field of the state stays hidden. */
 export function viewOf(state: State, { user }: { readonly user: string }): View {
-  const { phase, suit, turn, hasDrawn, news, players, online, pile, deck } = state
+  const { phase, suit, turn, turnNumber, hasDrawn, news, players, online, pile, deck } = state
   const seats = players.map(({ user, name, wins, hand }) => {
     return { user, name, wins, cards: hand.length, isAway: !online.includes(user) }
   })
   const hand = players.find((player) => player.user === user)?.hand ?? null
-  return { phase, suit, turn, hasDrawn, news, seats, hand, top: pile[0] ?? null, deckSize: deck.length }
+  return { phase, suit, turn, turnNumber, hasDrawn, news, seats, hand, top: pile[0] ?? null, deckSize: deck.length }
 }
 
 /** Whether the card may go on this top card while this suit has to be followed. */
@@ -100,11 +103,12 @@ export function fits(card: Card, top: Card, suit: Suit): boolean {
 const undealt = { phase: 'lobby', deck: [], pile: [], suit: 'spades', turn: null, hasDrawn: false, news: '' } as const
 
 export const rules: ReplicateOptions<State, Action> = {
-  initial: { ...undealt, tickets: null, players: [], online: [] },
+  initial: { ...undealt, turnNumber: 0, tickets: null, players: [], online: [] },
   reduce: (state, action, context) => skipIfAway(apply(state, action, context)),
   online: (users) => ({ type: 'online', users }),
   dice: 'secret-no-reroll',
   version,
+  migrate: (state) => ({ ...state, turnNumber: 0 }),
 }
 
 /** Refuses the action unless the condition holds. The player reads the text, so it must name no hidden card. */
@@ -118,11 +122,11 @@ function apply(state: State, action: Action, { user, guest, random }: ActionCont
     case 'sit':
       return sit(state, user, action.name)
     case 'play':
-      return play(state, playerInTurn(state, user), action.card, action.suit)
+      return play(state, playerInTurn(state, user, action.turnNumber), action.card, action.suit)
     case 'draw':
-      return draw(state, playerInTurn(state, user), random)
+      return draw(state, playerInTurn(state, user, action.turnNumber), random)
     case 'pass': {
-      const { name } = playerInTurn(state, user)
+      const { name } = playerInTurn(state, user, action.turnNumber)
       demand(state.hasDrawn, 'Draw a card before you pass.')
       return endTurn(state, `${name} passed.`)
     }
@@ -142,8 +146,9 @@ function applyOfTable(state: State, action: TableAction, random: () => number): 
     case 'deal':
       return deal(state, random)
     case 'skip':
-      if (state.phase !== 'playing' || state.turn !== action.user) return state
-      return endTurn(state, `${playerInTurn(state, action.user).name} was skipped.`)
+      if (state.phase !== 'playing' || state.turn !== action.user || state.turnNumber !== action.turnNumber)
+        return state
+      return endTurn(state, `${playerInTurn(state, action.user, action.turnNumber).name} was skipped.`)
     case 'remove':
       return remove(state, action.user)
     case 'online':
@@ -222,7 +227,7 @@ function win(state: State, winner: Player, news: string): State {
 function endTurn(state: State, news: string): State {
   const { players, turn } = state
   const next = players[(players.findIndex(({ user }) => user === turn) + 1) % players.length] as Player
-  return { ...state, turn: next.user, hasDrawn: false, news }
+  return { ...state, turn: next.user, turnNumber: state.turnNumber + 1, hasDrawn: false, news }
 }
 
 /** Passes the turn on to the next player that is online. While all players are away, the turn stays. */
@@ -232,8 +237,9 @@ function skipIfAway(state: State): State {
   return stays ? state : skipIfAway(endTurn(state, state.news))
 }
 
-function playerInTurn({ phase, players, turn }: State, user: string): Player {
+function playerInTurn({ phase, players, turn, turnNumber }: State, user: string, named: number): Player {
   demand(phase === 'playing' && turn === user, 'It is not your turn.')
+  demand(named === turnNumber, 'That turn is over.')
   return players.find((player) => player.user === user) as Player
 }
 

@@ -90,7 +90,7 @@ function TablePage({ room, dealer, secret, newerPhone }: Props): ReactNode {
   )
 }
 
-function Controls({ dealer, view: { phase, seats, turn } }: { dealer: Dealer; view: View }): ReactNode {
+function Controls({ dealer, view: { phase, seats, turn, turnNumber } }: { dealer: Dealer; view: View }): ReactNode {
   const { run, isBusy, refusal } = useTask()
   const watching = useObservable(dealer.guests.online).filter(({ user }) => !seats.some((seat) => seat.user === user))
   const mayDeal = seats.length >= 2
@@ -116,7 +116,7 @@ function Controls({ dealer, view: { phase, seats, turn } }: { dealer: Dealer; vi
                 type="button"
                 className="quiet"
                 aria-label={`Skip ${name}`}
-                onClick={() => run(dealer.game.dispatch({ type: 'skip', user }))}
+                onClick={() => run(dealer.game.dispatch({ type: 'skip', user, turnNumber }))}
               >
                 Skip
               </button>
