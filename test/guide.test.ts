@@ -9,8 +9,8 @@ import { blocksOf, docPages } from './recipes/blocks.js'
 const guideWords = 18_000
 /** The most words above a page's first sample, so that the sample is on the first screen. */
 const introductionWords = 120
-/** These pages help the reader to choose, so they begin with a table. */
-const overviews = ['choosing.md', 'games.md']
+/** This page helps the reader to choose, so it begins with a table. */
+const overview = 'choosing.md'
 
 const read = (file: string) => readFileSync(join(root, file), 'utf8')
 const wordsIn = (text = '') => text.match(/\S+/g)?.length ?? 0
@@ -22,7 +22,7 @@ it('the guide keeps to its number of words', () => {
 })
 
 it('each page of the guide begins with a sample', () => {
-  const jobs = guide.filter((page) => !overviews.includes(basename(page)))
+  const jobs = guide.filter((page) => basename(page) !== overview)
   expect(jobs.filter((page) => wordsIn(read(page).split('```')[0]) > introductionWords)).toEqual([])
 })
 

@@ -3,7 +3,7 @@ import process from 'node:process'
 import { setTimeout as pass } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, it } from 'vitest'
 import { freePort } from '../../scripts/port.js'
-import { blockOf } from '../recipes/blocks.js'
+import { barrierGame } from '../recipes/blocks.js'
 import { isThorough } from '../thorough.js'
 import { atDesk, expect } from '../tools/desk.js'
 import { Project } from '../tools/project.js'
@@ -21,7 +21,12 @@ describe.skipIf(process.platform === 'win32')("[S19] the guide's game", { timeou
   beforeAll(async () => {
     app = new Project()
     await makePlainApp(app)
-    app.write('src/main.tsx', blockOf('docs/guide/barriers.md', 'Scissors').text)
+    app.write(
+      'src/main.tsx',
+      barrierGame()
+        .map(({ text }) => text)
+        .join('\n'),
+    )
   })
   afterAll(() => app.remove())
 

@@ -51,13 +51,20 @@ const stories: Record<string, Story> = {
     await press(b, 'Clap')
     await shows(a, '👏')
   },
+  async choosing(a, b) {
+    await follow(a, b, 'Buzz', 'Buzz')
+    await press(a, 'Buzz')
+    await shows(b, 'Too late')
+  },
   async elections(a, b) {
     await follow(a, b, 'This page hosts', 'Standing by')
     await a.reload()
     await shows(b, 'This page hosts')
   },
   async games(a, b) {
-    await follow(a, b, 'Waiting for a second player', '21 sticks. Ann moves', 'Ben')
+    await press(a, 'Sit down')
+    await follow(a, b, 'Players: Ann', 'Players: Ann', 'Ben')
+    for (const name of ['Sit down', 'Start']) await press(b, name)
     await shows(a, '21 sticks. Ann moves')
     await press(a, 'Take 3')
     await shows(b, '18 sticks. Ben moves')
@@ -167,7 +174,7 @@ it('each first sample passes the type check, and that of the page on tests passe
     [...Object.keys(stories), 'testing', 'tutorial'].sort(),
   )
   for (const name of Object.keys(stories)) app.write(`src/sample-${name}.tsx`, sampleOf(name))
-  for (const quote of ['askName', 'buzzer']) app.write(`src/readme-${quote}.ts`, blockOf('README.md', quote).text)
+  app.write('src/readme.ts', blockOf('README.md', 'askName').text)
   app.write('src/room.test.ts', sampleOf('testing'))
   await app.run('npm', 'exec', '--no', 'tsc')
   await app.run('npm', 'exec', '--no', 'vitest', 'run')

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, it, onTestFinished } from 'vitest'
 import { chromiumArgs } from '../../scripts/chromium.js'
 import { freePort } from '../../scripts/port.js'
 import { testChromium } from '../chromium.js'
-import { blockOf } from '../recipes/blocks.js'
+import { barrierGame } from '../recipes/blocks.js'
 import { buildRelease, checkOut, isInHistory } from '../released/builds.js'
 import { expect as patient } from '../tools/desk.js'
 import { ours, Project } from '../tools/project.js'
@@ -63,7 +63,12 @@ beforeAll(async () => {
   app = new Project()
   await makePlainApp(app)
   app.write('src/notes.js', notes(withOpenRoom))
-  app.write('src/game.ts', blockOf('docs/guide/barriers.md', 'Scissors').text)
+  app.write(
+    'src/game.ts',
+    barrierGame()
+      .map(({ text }) => text)
+      .join('\n'),
+  )
   app.write('index.html', html('/src/notes.js'))
   app.write('game.html', html('/src/game.ts'))
   const config = "{ plugins: [comity()], build: { rolldownOptions: { input: ['index.html', 'game.html'] } } }"

@@ -196,9 +196,9 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
   })
 
   it.runIf(hosting === 'npm run dev')(
-    "README's quiz opens for a lone player, and goes on without a sleeper",
+    "the guide's quiz opens for a lone player, and goes on without a sleeper",
     async () => {
-      app.write('src/quiz.ts', blockOf('README.md', 'buzzer').text)
+      app.write('src/quiz.ts', blockOf('docs/guide/choosing.md', 'buzzer').text)
       app.write('quiz.html', '<body><script type="module" src="/src/quiz.ts"></script></body>')
       const [ann, bob] = [new Visitor(maker.folder), new Visitor(maker.folder)]
       const buzz = async (one: Visitor) => {

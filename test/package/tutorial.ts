@@ -67,11 +67,11 @@ export async function followTutorial(app: Project): Promise<void> {
   await atDesk(app.folder, (desk) => publish(desk, app, sampleWith('VITE_RELAYS')))
 }
 
-/** The README's sample, pasted over the app, works in `vite preview`. */
-async function pasteReadme({ a, b, start }: Desk, app: Project): Promise<void> {
+/** The guide's quiz, pasted over the app, works in `vite preview`. */
+async function pasteQuiz({ a, b, start }: Desk, app: Project): Promise<void> {
   app.write(
     app.read('index.html').includes('main.tsx') ? 'src/main.tsx' : 'src/main.ts',
-    blockOf('README.md', 'buzzer').text,
+    blockOf('docs/guide/choosing.md', 'buzzer').text,
   )
   await app.run('npm', 'run', 'build')
   const { url } = await start('run', 'preview', '--', '--host', '127.0.0.1', '--port', String(await freePort()))
@@ -133,7 +133,7 @@ async function publish(desk: Desk, app: Project, settings: string): Promise<void
   await expect(a.getByLabel('Note')).toBeEditable()
   expect(useless.counts).toMatchObject({ events: 1, sockets: 1 })
 
-  await pasteReadme(desk, app)
+  await pasteQuiz(desk, app)
 }
 
 async function makeRoom(page: Page, url: string): Promise<void> {

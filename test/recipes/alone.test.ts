@@ -177,6 +177,41 @@ it('opens the room first and registers the service worker once it is ready, also
   expect([room.status, story.logged]).toEqual(['ready', [[failure]]])
 })
 
+it.each([false, true])('a plan stays checked out through a journey (taken over: %s)', async (isTakenOver) => {
+  const { network, enter, done, until } = await planWitnessedTrip()
+  type Calls = { checkOut(mayTakeOver?: boolean): Promise<boolean>; checkIn(): Promise<boolean> }
+  async function open(name: string) {
+    const [person, input] = [await enter(name), { readOnly: false }]
+    const given = { room: person.room, input }
+    return { ...person, input, ...(await evaluate<Calls>(blockOf(manual, 'checkOut'), given, '{ checkOut, checkIn }')) }
+  }
+  const [home, ben] = [await open('ann'), await open('ben')]
+  expect(await done(Promise.all([home.checkOut(), network.advance(100).then(() => ben.checkOut())]))).toEqual([
+    true,
+    false,
+  ])
+  await home.saved()
+  network.goOffline('ann')
+  await home.crash()
+  await network.advance(60_000)
+  const ann = await open('ann')
+  await until(() => !ann.input.readOnly)
+  await ann.set('plan/text', 'of Ann')
+  expect([await done(ben.checkOut()), ben.input.readOnly]).toEqual([false, true])
+  if (isTakenOver) {
+    expect(await done(ben.checkOut(true))).toBe(true)
+    await ben.set('plan/text', 'of Ben')
+  }
+  const checkedIn = ann.checkIn()
+  network.goOnline('ann')
+  expect(await done(checkedIn)).toBe(!isTakenOver)
+  await until(() => ann.input.readOnly)
+  expect(await done(ben.checkOut())).toBe(true)
+  expect([(await ben.store())['plan/text'], ann.room.unmerged.current.map(({ value }) => value)]).toEqual(
+    isTakenOver ? ['of Ben', ['of Ann']] : ['of Ann', []],
+  )
+})
+
 itRunsEveryBlock(manual, {
   'await forget(': 'needs IndexedDB: test/browser/week.spec.ts runs it',
   logOut: 'needs a mailbox: logout.test.ts runs it',

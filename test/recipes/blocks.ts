@@ -40,6 +40,11 @@ export function blockOf(page: Pages, quote: string): Block {
   return block
 }
 
+/** The whole game of the guide's page on barriers: its lobby, and its rounds. */
+export function barrierGame(): [lobby: Block, rounds: Block] {
+  return [blockOf('docs/guide/barriers.md', 'function drawLobby'), blockOf('docs/guide/barriers.md', 'Scissors')]
+}
+
 /** The rows of the first table below a heading, as cells, without the head. Throws if there is none. */
 export function tableOf(page: string, heading: string): string[][] {
   const text = readFileSync(join(root, page), 'utf8').replaceAll('\r\n', '\n')

@@ -1,38 +1,162 @@
-import { expect, it, vi } from 'vitest'
-import { createSecret, type JoinOptions, type Room } from '../../src/index.js'
+import { describe, expect, it, vi } from 'vitest'
+import { createSecret, type JoinOptions } from '../../src/index.js'
 import { mailbox } from '../../src/mailbox/index.js'
-import { replicate } from '../../src/reducer/index.js'
+import { type Replicated, replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
-import { blankPage, blockOf, evaluate, itRunsEveryBlock } from './harness.js'
+import { blankPage, blockOf, evaluate, guideOptions, guideRoom, itRunsEveryBlock, loggedErrors } from './harness.js'
 
 const page = 'docs/guide/games.md'
 const reference = 'docs/reference/games.md'
 
-it('seats follow their users, a third person watches, and the game outlives its founder', async () => {
-  await using network = createNetwork()
-  const open = async (playerName: string) => {
-    const [tab, document, showError] = [network.page(playerName), blankPage(), vi.fn()]
-    const given = { join: tab.join, replicate, document, showError, yourName: playerName }
-    const own = await evaluate<{ room: Room; take(count: number): Promise<void> }>(
-      blockOf(page, "'nim'"),
-      given,
-      '{ room, take }',
-    )
-    return { ...own, tab, document, showError }
+/** A page with the guide's game, in that browser of that user. */
+async function nim(network: TestNetwork, user: string, browser = user) {
+  const [tab, document] = [network.page(browser), blankPage()]
+  const join = (name: string, options: JoinOptions) => tab.join(name, { ...options, user })
+  await evaluate(blockOf(page, "'nim'"), { join, replicate, document, yourName: user })
+  await network.advance(5_000)
+  const shown = () => [...document.querySelectorAll('button')].filter(({ hidden }) => !hidden)
+  const click = (text: string) =>
+    shown()
+      .find(({ textContent }) => textContent === text)
+      ?.click()
+  const press = async (text: string) => {
+    click(text)
+    await network.advance(1_000)
   }
-  const [ada, ben, cy] = [await open('Ada'), await open('Ben'), await open('Cy')]
-  expect(cy.room.members.current.find(({ self }) => self)?.role).toBe('learner')
-  await Promise.all([ada.take(3), ada.take(3), cy.take(1)])
+  const [board, hint] = [0, 1].map((i) => () => document.querySelectorAll('p')[i]?.textContent) as [Text, Text]
+  return { tab, click, press, board, hint, buttons: () => shown().map(({ textContent }) => textContent) }
+}
+type Text = () => string | undefined
+
+async function begunNim(network: TestNetwork) {
+  const [ada, ben] = [await nim(network, 'Ada'), await nim(network, 'Ben')]
+  for (const { press } of [ada, ben]) await press('Sit down')
+  await ada.press('Start')
+  return { ada, ben }
+}
+
+it('the lobby seats each person once, a third one watches, and the game outlives its founder', async () => {
+  await using network = createNetwork()
+  const ada = await nim(network, 'Ada')
+  for (const text of ['Sit down', 'Sit down', 'Start']) await ada.press(text)
+  expect([ada.board(), ada.hint()]).toEqual(['Players: Ada', 'A game needs two players'])
+  const [ben, cy] = [await nim(network, 'Ben'), await nim(network, 'Cy')]
+  for (const text of ['Sit down', 'Start']) await ben.press(text)
+  expect(cy.buttons()).toEqual(['Take 1', 'Take 2', 'Take 3', 'New game'])
+  for (const { click } of [ada, ada, cy]) click('Take 3')
   await network.settle()
+  expect([ada, ben, cy].map(({ hint }) => hint())).toEqual(['It is not your turn', '', 'It is not your turn'])
   ada.tab.close()
-  await ben.take(2)
-  const again = await open('Ada')
-  await again.take(1)
-  await network.settle()
-  expect([again, ben, cy].map(({ document }) => document.querySelector('p')?.textContent)).toEqual(
-    Array(3).fill('15 sticks. Ben moves.'),
-  )
-  expect([ada, ben, cy, again].map(({ showError }) => showError.mock.calls.length)).toEqual([1, 0, 1, 0])
+  await ben.press('Take 2')
+  const again = await nim(network, 'Ada')
+  await again.press('Take 1')
+  expect([again, ben, cy].map(({ board }) => board())).toEqual(Array(3).fill('15 sticks. Ben moves.'))
+  for (const { press } of [ben, again, ben, again, ben]) await press('Take 3')
+  expect([cy.board(), cy.buttons()]).toEqual(['Ben has won.', ['New game']])
+})
+
+it('the others play a new game without a player who has gone', async () => {
+  await using network = createNetwork()
+  const [{ ada, ben }, cy] = [await begunNim(network), await nim(network, 'Cy')]
+  ada.tab.close()
+  await ben.press('New game')
+  for (const { press } of [ben, cy]) await press('Sit down')
+  for (const text of ['Start', 'Take 2']) await cy.press(text)
+  expect(ben.board()).toBe('19 sticks. Ben moves.')
+})
+
+it.each([false, true])('the move of an offline phone counts in no later turn (reloaded: %s)', async (isReloaded) => {
+  const errors = loggedErrors()
+  await using network = createNetwork()
+  const { ada, ben } = await begunNim(network)
+  const laptop = await nim(network, 'Ada', 'laptop')
+  network.goOffline('Ada')
+  await network.advance(10_000)
+  await ada.press('Take 3')
+  if (isReloaded) ada.tab.close()
+  await laptop.press('Take 3')
+  await ben.press('Take 1')
+  network.goOnline('Ada')
+  const phone = isReloaded ? await nim(network, 'Ada') : ada
+  await network.advance(20_000)
+  expect([phone, laptop, ben].map(({ board }) => board())).toEqual(Array(3).fill('17 sticks. Ada moves.'))
+  expect([phone, laptop].map(({ hint }) => hint())).toContain('That turn is over')
+  expect(errors).toEqual([])
+})
+
+it("a click on a waking laptop's old board counts in no later turn", async () => {
+  await using network = createNetwork()
+  const { ada, ben } = await begunNim(network)
+  const laptop = await nim(network, 'Ada', 'laptop')
+  laptop.tab.freeze(30_000)
+  await network.advance(10_000)
+  await ada.press('Take 1')
+  await ben.press('Take 1')
+  expect(laptop.board()).toBe('21 sticks. Ada moves.')
+  await laptop.press('Take 3')
+  await network.advance(40_000)
+  expect([laptop.board(), ben.board()]).toEqual(Array(2).fill('19 sticks. Ada moves.'))
+})
+
+describe('a game with three days for a move', () => {
+  const day = 24 * 60 * 60 * 1_000
+  type Post = { game: Replicated<{ turn: number; dueAt: number | null; winner: string | null }, unknown> }
+  type Send = (type: 'move' | 'claim') => Promise<void>
+
+  /** Opens the game on a device that reads its date from `today`, in days. */
+  async function visit(network: TestNetwork, user: string, today: () => number) {
+    const tab = network.page(user)
+    const room = await tab.join(guideRoom, { ...guideOptions, user })
+    const given = { room, replicate, seats: ['Ada', 'Ben'], Date: { now: () => today() * day }, showError: vi.fn() }
+    const own = await evaluate<Post & { send: Send }>(blockOf(reference, 'threeDays'), given, '{ game, send }')
+    await network.advance(20_000)
+    const leave = async () => {
+      await network.advance(5_000)
+      tab.close()
+    }
+    return { ...own, leave }
+  }
+
+  it('counts the days between visits', async () => {
+    await using network = createNetwork()
+    const first = await visit(network, 'Ada', () => 0)
+    await first.send('move')
+    await first.leave()
+    const early = await visit(network, 'Ada', () => 2.9)
+    await expect(early.send('claim')).rejects.toThrow('There is time left')
+    await early.leave()
+    const ben = await visit(network, 'Ben', () => 3.1)
+    await expect(ben.send('move')).rejects.toThrow('Your time is up')
+    await expect(ben.send('claim')).rejects.toThrow('You cannot do that')
+    await ben.leave()
+    const ada = await visit(network, 'Ada', () => 4)
+    await ada.send('claim')
+    expect(ada.game.confirmed.winner).toBe('Ada')
+  })
+
+  it.each([false, true])('judges a move that was made offline in time (claimed first: %s)', async (isClaimed) => {
+    await using network = createNetwork()
+    let today = 0
+    const [ada, ben] = [await visit(network, 'Ada', () => today), await visit(network, 'Ben', () => today)]
+    await ada.send('move')
+    await network.settle()
+    network.goOffline('Ben')
+    await network.advance(10_000)
+    today = 1
+    const move = ben.send('move').then(
+      () => 'counted',
+      ({ cause }) => cause.message,
+    )
+    today = 5
+    if (isClaimed) await ada.send('claim')
+    network.goOnline('Ben')
+    await network.advance(20_000)
+    expect([await move, ada.game.confirmed]).toEqual(
+      isClaimed
+        ? ['That turn is over', { turn: 1, dueAt: 3 * day, winner: 'Ada' }]
+        : ['counted', { turn: 2, dueAt: 8 * day, winner: null }],
+    )
+  })
 })
 
 const secret = await createSecret('party')

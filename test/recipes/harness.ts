@@ -242,6 +242,14 @@ export function uncaughtErrors(): unknown[] {
   return errors
 }
 
+/** Collects what is written to `console.error`, until the end of the test. */
+export function loggedErrors(): unknown[] {
+  const errors: unknown[] = []
+  const spy = vi.spyOn(console, 'error').mockImplementation((error) => errors.push(error))
+  onTestFinished(() => spy.mockRestore())
+  return errors
+}
+
 /**
  * The last test of a file: fails if the tests before it have not run each block of the page.
  * `exceptions` has a quote of each block that cannot run, with the reason.

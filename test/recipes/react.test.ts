@@ -224,6 +224,16 @@ it('both pages take from the same sticks, until a later version opens them', asy
   expect(showError).not.toHaveBeenCalled()
 })
 
+it('two clicks on the same sticks take from them once', async () => {
+  const showError = vi.fn()
+  const sticks = React.createElement(await component('Sticks'), { showError })
+  const views = [renderIn(own, sticks), renderIn(other, sticks)]
+  for (const { until } of views) await until('Take 3 of 21')
+  for (const { element } of views) element.querySelector('button')?.click()
+  await eventually(() => expect(showError).toHaveBeenCalledOnce())
+  for (const { until } of views) await until('Take 3 of 18')
+})
+
 it("Vue's composable follows a changing source, and ends with its scope", async () => {
   const props = vue.reactive({ name: 'a' })
   const scope = vue.effectScope()

@@ -8,8 +8,8 @@ import { blockOf, evaluate, guideOptions, guideRoom, itRunsEveryBlock } from './
 const manual = ['docs/guide/reducer.md', 'docs/reference/reducer.md']
 const block = (quote: string) => blockOf(manual, quote)
 
-type Race = Replicated<{ fields: Record<string, number> }, unknown>
-type Quiz = { quiz: Replicated<unknown, string>; tick(): void }
+type Race = Replicated<{ fields: Record<string, number>; turn: number }, unknown>
+type Quiz = { quiz: Replicated<unknown, unknown>; tick(): void }
 
 let network: TestNetwork
 beforeEach(() => {
@@ -21,25 +21,41 @@ const enter = (user: string, options?: JoinOptions) =>
   network.page(user).join(guideRoom, { ...guideOptions, user, ...options })
 async function race(user: string, options?: JoinOptions) {
   const [room, draw] = [await enter(user, options), vi.fn()]
-  const game = await evaluate<Race>(
+  const { game, roll } = await evaluate<{ game: Race; roll(): Promise<void> }>(
     block('interface Race'),
     { join: () => room, replicate, draw },
-    'await button.onclick(), game',
+    'await game.loaded, await button.onclick(), { game, roll: button.onclick }',
   )
-  return { room, game, draw }
+  return { room, game, roll, draw }
 }
 
 it('two players roll in turns, and see the same dice', async () => {
   const ada = await race('ada')
   const animate = vi.fn()
   await evaluate(block('onAction'), { game: ada.game, animate })
-  await expect(ada.game.dispatch({ type: 'roll' })).rejects.toThrow('It is not your turn')
+  await expect(ada.game.dispatch({ turn: 1 })).rejects.toThrow('It is not your turn')
   const ben = await race('ben')
   await network.settle()
   const face = expect.toBeOneOf([1, 2, 3, 4, 5, 6])
-  expect(ben.game.current).toEqual({ fields: { ada: face, ben: face }, last: 'ben' })
+  expect(ben.game.current).toEqual({ fields: { ada: face, ben: face }, turn: 2, last: 'ben' })
   expect(ada.draw).toHaveBeenLastCalledWith(ben.game.current)
   expect(animate.mock.calls).toEqual([['ben', ben.game.current.fields['ben']]])
+})
+
+it('the roll of an offline phone counts in no later turn', async () => {
+  const [phone, ben] = [await race('ada'), await race('ben')]
+  await network.settle()
+  network.goOffline('ada')
+  await network.advance(10_000)
+  void phone.roll()
+  const room = await network.page('laptop').join(guideRoom, { ...guideOptions, user: 'ada' })
+  await evaluate(block('interface Race'), { join: () => room, replicate }, 'await game.loaded, await button.onclick()')
+  await network.settle()
+  await ben.roll()
+  const before = ben.game.confirmed
+  network.goOnline('ada')
+  await network.advance(20_000)
+  expect([phone.game.current, ben.game.current]).toEqual([before, before])
 })
 
 it('Immer makes the copies', async () => {
@@ -52,7 +68,7 @@ it('the time is up after 30 s, once, also for a page that came later', async () 
   const open = async (user: string) =>
     evaluate<Quiz>(block("'quiz'"), { room: await enter(user), replicate, showSeconds }, '{ quiz, tick }')
   const ada = await open('ada')
-  await ada.quiz.dispatch('ask')
+  await ada.quiz.dispatch({ type: 'ask', round: 0 })
   await network.advance(20_000)
   const ben = await open('ben')
   await ben.quiz.loaded
@@ -64,7 +80,7 @@ it('the time is up after 30 s, once, also for a page that came later', async () 
   for (const { tick } of [ada, ben]) tick()
   await network.settle()
   expect(heard).toHaveBeenCalledOnce()
-  expect(ben.quiz.current).toEqual({ endsAt: null })
+  expect(ben.quiz.current).toEqual({ round: 1, endsAt: null })
 })
 
 it('the turn passes on when its player has gone', async () => {
@@ -76,11 +92,12 @@ it('the turn passes on when its player has gone', async () => {
     games.push(await evaluate<Turns>(block("'turns'"), { room, replicate }, 'turns'))
     await network.advance(1_000)
   }
-  await games[0]?.dispatch({ type: 'pass' })
-  expect(games[0]?.current).toEqual({ order: ['ada', 'ben', 'cy'], turn: 'ben' })
+  await games[0]?.dispatch({ type: 'pass', passes: 0 })
+  await expect(games[0]?.dispatch({ type: 'pass', passes: 0 })).rejects.toThrow('That turn is over')
+  expect(games[0]?.current).toEqual({ order: ['ada', 'ben', 'cy'], turn: 'ben', passes: 1 })
   pages[1]?.close()
   await network.advance(6_000)
-  expect(games[2]?.current).toEqual({ order: ['ada', 'cy'], turn: 'ada' })
+  expect(games[2]?.current).toEqual({ order: ['ada', 'cy'], turn: 'ada', passes: 1 })
 })
 
 it('a new version migrates the race, and an older page is offered a reload', async () => {
@@ -97,7 +114,7 @@ it('a new version migrates the race, and an older page is offered a reload', asy
 it('a deleted race begins again', async () => {
   const { game } = await race('ada')
   await evaluate(block('game.delete()'), { game })
-  expect(game.current).toEqual({ fields: {}, last: null })
+  expect(game.current).toEqual({ fields: {}, turn: 0, last: null })
 })
 
 describe('after a merge', () => {
@@ -107,7 +124,7 @@ describe('after a merge', () => {
   async function apart() {
     const [ada, ben, cy] = [await race('ada', options), await race('ben', options), await race('cy', options)]
     await network.settle()
-    await ben.game.dispatch('roll')
+    await ben.roll()
     await network.settle()
     network.partition(['cy'])
     await network.advance(5_000)
@@ -124,18 +141,18 @@ describe('after a merge', () => {
     const { ada, cy } = await apart()
     const [showDropped, showError] = [vi.fn(), vi.fn()]
     await evaluate(block('showDropped'), { game: cy.game, showDropped, showError })
-    await cy.game.dispatch('late roll')
-    await ada.game.dispatch('roll')
+    await cy.roll()
+    await ada.roll()
     // Cy also rolls in the other group, from a tab in Ben's browser.
     const room = await network.page('ben').join(guideRoom, { ...guideOptions, ...options, user: 'cy' })
-    await evaluate(block('interface Race'), { join: () => room, replicate }, 'button.onclick()')
+    await evaluate(block('interface Race'), { join: () => room, replicate }, 'await game.loaded, button.onclick()')
     await meet()
-    expect([showDropped.mock.calls, showError.mock.calls]).toEqual([[['late roll', 'It is not your turn']], []])
+    expect([showDropped.mock.calls, showError.mock.calls]).toEqual([[[{ turn: 4 }, 'That turn is over']], []])
   })
 
   it('the state of a game that could not be merged is offered', async () => {
     const { ada, cy } = await apart()
-    await cy.game.dispatch('roll')
+    await cy.roll()
     const [state, offerToRestore] = [cy.game.current, vi.fn()]
     const keys = await ada.room.store.entries('reducer/race/')
     await ada.room.store.transact({ then: keys.map(({ key }) => ({ delete: key })) })
