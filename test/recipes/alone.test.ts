@@ -22,6 +22,7 @@ const manual = [
   'docs/guide/offline.md',
   'docs/guide/backups.md',
   'docs/reference/alone.md',
+  'docs/reference/without-mailbox.md',
   'docs/reference/service-worker.md',
 ]
 
