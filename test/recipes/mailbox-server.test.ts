@@ -2,7 +2,7 @@ import { execSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { root } from '../../scripts/tree.js'
 import { httpStorage } from '../../src/mailbox/http.js'
 import type { MailboxStorage, SignalingServer } from '../../src/signaling/index.js'
@@ -13,6 +13,7 @@ import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
 const page = 'docs/servers/mailbox.md'
 const text = readFileSync(join(root, page), 'utf8')
+const hasSqlite = Boolean(process.getBuiltinModule?.('node:sqlite'))
 const [first, second] = [copyOf('first'), copyOf('second')]
 const clientOf = ({ url }: SignalingServer, address = 'trip'): MailboxStorage => httpStorage({ url, address })
 
@@ -40,16 +41,15 @@ it.runIf(process.platform === 'linux')('the shell command deletes one room', asy
   expect(await Promise.all(clients.map((client) => client.list(box)))).toEqual([[], [first.id]])
 })
 
-it('two servers share an object store', async () => {
-  const objects = new Map<string, Uint8Array>()
-  const bucket = {
-    keys: async (prefix: string) => [...objects.keys()].filter((key) => key.startsWith(prefix)),
-    read: async (key: string) => objects.get(key),
-    write: async (key: string, bytes: Uint8Array) => objects.set(key, bytes),
-    delete: async (key: string) => objects.delete(key),
-  }
-  const [one, two] = [clientOf(await serverOf('bucket', { bucket })), clientOf(await serverOf('bucket', { bucket }))]
-  await put(one, first)
+it.runIf(hasSqlite)('two servers share a table, which lists the copies in the order of arrival', async () => {
+  const { DatabaseSync } = process.getBuiltinModule('node:sqlite')
+  const database = new DatabaseSync(':memory:')
+  onTestFinished(() => database.close())
+  const sql = async (text: string, ...values: (string | Uint8Array)[]) => database.prepare(text).all(...values)
+  const [one, two] = [clientOf(await serverOf('ORDER BY', { sql })), clientOf(await serverOf('ORDER BY', { sql }))]
+  const [high, low] = first.id > second.id ? [first, second] : [second, first]
+  for (const [client, copy] of [[one, high], [two, low], [two, high]] as const) await put(client, copy)
+  expect(await one.list(box)).toEqual([high.id, low.id])
   await put(two, second, first, second)
   expect([await one.list(box), await one.get(box, second.id)]).toEqual([[second.id], second.bytes])
 })
@@ -60,4 +60,4 @@ it('the tables have each limit and refusal', () => {
     expect(text).toMatch(new RegExp(`^\\| ${status} \\|.*\`${name}\``, 'm'))
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(page, hasSqlite ? {} : { 'ORDER BY': 'needs node:sqlite, which `test:more` has with Node 24' })
