@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { observeSummary } from '../../src/app/index.js'
 import type { JoinOptions, Room } from '../../src/index.js'
 import * as entry from '../../src/mailbox/index.js'
-import { planTrip } from '../../src/mailbox/test-trip.js'
+import { planTrip, TestStorage } from '../../src/mailbox/test-trip.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
 const manual = ['docs/guide/mailbox.md', 'docs/reference/mailbox.md']
@@ -57,7 +57,7 @@ it('says "Saved" only after the work of an earlier visit has gone out', async ()
 
 it("passes work on through the app's own storage", async () => {
   const { enter, network } = await planTrip()
-  const options = await evaluate<JoinOptions>(blockOf(manual, 'MailboxStorage'), entry, 'options')
+  const options = { mailbox: entry.mailbox(new TestStorage()) }
   network.cutMailbox()
   const ann = await enter('ann', options)
   await ann.set('city', 'Porto')
