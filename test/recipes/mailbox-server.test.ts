@@ -48,7 +48,12 @@ it.runIf(hasSqlite)('two servers share a table, which lists the copies in the or
   const sql = async (text: string, ...values: (string | Uint8Array)[]) => database.prepare(text).all(...values)
   const [one, two] = [clientOf(await serverOf('ORDER BY', { sql })), clientOf(await serverOf('ORDER BY', { sql }))]
   const [high, low] = first.id > second.id ? [first, second] : [second, first]
-  for (const [client, copy] of [[one, high], [two, low], [two, high]] as const) await put(client, copy)
+  for (const [client, copy] of [
+    [one, high],
+    [two, low],
+    [two, high],
+  ] as const)
+    await put(client, copy)
   expect(await one.list(box)).toEqual([high.id, low.id])
   await put(two, second, first, second)
   expect([await one.list(box), await one.get(box, second.id)]).toEqual([[second.id], second.bytes])

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { observeSummary } from '../../src/app/index.js'
-import type { JoinOptions, Room } from '../../src/index.js'
+import type { Room } from '../../src/index.js'
 import * as entry from '../../src/mailbox/index.js'
 import { planTrip, TestStorage } from '../../src/mailbox/test-trip.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
