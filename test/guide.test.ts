@@ -7,6 +7,8 @@ import { blocksOf, docPages } from './recipes/blocks.js'
 
 /** The most words of the guide, with its samples. More text belongs in the reference, so that a newcomer can read it all. */
 const guideWords = 18_000
+/** The most words of README and the pages that it tells a newcomer to read, which is one evening. */
+const firstPathWords = 5_500
 /** The most words above a page's first sample, so that the sample is on the first screen. */
 const introductionWords = 120
 /** This page helps the reader to choose, so it begins with a table. */
@@ -19,6 +21,15 @@ const guide = docPages().filter((page) => page.startsWith('docs/guide/'))
 it('the guide keeps to its number of words', () => {
   expect(guide).not.toEqual([])
   expect(wordsIn(guide.map(read).join('\n'))).toBeLessThanOrEqual(guideWords)
+})
+
+it('the first path is README and seven pages, which need no word of Raft or of old set-ups', () => {
+  const pages = [...read('README.md').matchAll(/^\d\. \[.*\]\((.+)\)/gm)].map(([, page = '']) => page)
+  const text = ['README.md', ...pages].map(read).join('\n')
+  expect(pages).toHaveLength(7)
+  expect(wordsIn(text)).toBeLessThanOrEqual(firstPathWords)
+  const prose = text.replace(/\]\(.*?\)/g, ']')
+  expect(prose.match(/\b(voters?|learners?|quorum|majority|histor(y|ies)|fork\w*|defaults|20\d\d-\d\d)\b/gi)).toBeNull()
 })
 
 it('each page of the guide begins with a sample', () => {
