@@ -14,6 +14,7 @@ const preamble = `import type { Lock, Room } from 'comity'
 declare const room: Room
 declare const { locks, store }: Room
 declare const lock: Lock
+declare const input: HTMLInputElement
 `
 
 /** Its imports, and the rest as the body of an asynchronous function, so that it may await and name things as it likes. */

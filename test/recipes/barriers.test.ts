@@ -76,7 +76,7 @@ async function player(network: TestNetwork, user: string) {
     button(text)?.click()
     await network.settle()
   }
-  const notice = () => document.querySelector('output')?.textContent
+  const notice = () => document.querySelector('aside')?.textContent
   return {
     tab,
     press,

@@ -150,6 +150,23 @@ describe('after a merge', () => {
     expect([showDropped.mock.calls, showError.mock.calls]).toEqual([[[{ turn: 4 }, 'That turn is over']], []])
   })
 
+  it('a page with outdated rules, whose dismissal fails, shows a dropped roll once', async () => {
+    const { ada, ben, cy } = await apart()
+    await cy.roll()
+    for (const { roll } of [ada, ben]) await roll()
+    await meet()
+    replicate(await enter('dan', options), 'race', { version: 1, initial: {}, reduce: (state) => state })
+    await network.advance(3_000)
+    const showError = vi.fn()
+    // Without an end, a loop of dismissals would hang the test.
+    const showDropped = vi.fn((): void => {
+      if (showDropped.mock.calls.length > 9) cy.game.close()
+    })
+    await evaluate(block('showDropped'), { game: cy.game, showDropped, showError })
+    await network.advance(1_000)
+    expect([cy.game.outdated, showDropped.mock.calls.length, showError.mock.calls.length]).toEqual([true, 1, 1])
+  })
+
   it('the state of a game that could not be merged is offered', async () => {
     const { ada, cy } = await apart()
     await cy.roll()
