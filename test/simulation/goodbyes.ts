@@ -228,7 +228,7 @@ export async function goesOn(goodbye: Goodbye, at: number, print?: (line: string
 /** How long after an election or another goodbye a page that closes may still take the quorum along, ms: ten round trips. */
 const unsafeFor = (latency: number): number => 20 * latency
 
-/** True for what `docs/reference/failures.md` admits: a close before the room has a promised vote or a third voter. */
+/** True for what `docs/reference/without-mailbox.md` admits: a close before the room has a promised vote or a third voter. */
 export function mayStop({ browsers, secondTabs, latency, how, during }: Goodbye, at: number): boolean {
   if (how !== 'close' || secondTabs) return false
   if (browsers === 1) return true
