@@ -18,6 +18,16 @@ export interface Storages {
 export function openWindow(url: string, pass: () => Promise<unknown>, storages?: Partial<Storages>) {
   const { window } = new JSDOM()
   const { document, MutationObserver, getComputedStyle } = window
+  // jsdom has the element without its methods.
+  Object.assign(window.HTMLDialogElement.prototype, {
+    showModal(this: HTMLDialogElement): void {
+      this.open = true
+    },
+    close(this: HTMLDialogElement): void {
+      this.open = false
+      this.dispatchEvent(new window.Event('close'))
+    },
+  })
   const [events, navigator] = [new EventTarget(), { onLine: true }]
   const location = Object.assign(new URL(url, 'https://app.test'), { reload: vi.fn() })
   const history = { replaceState: (_state: unknown, _title: string, href: string) => Object.assign(location, { href }) }

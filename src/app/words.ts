@@ -31,6 +31,7 @@ export const english = {
   notOpened: 'The room did not open',
   incompleteLink: 'This invite link is incomplete. Ask for it again.',
   error: (error: Error): string => error.message,
+  cannotStore: 'This page can no longer store your work. Reload it to go on.',
   reload: 'Reload',
 
   alone: 'Only you are here',

@@ -63,7 +63,7 @@ export function isTakenOver({ code, details }: Failure): boolean {
   return code === 'storage' && details?.['reason'] === 'taken-over'
 }
 
-/** The browser has not carried out a write, and it is not that the disk is full: what is opened anew may be written again. */
+/** The browser has aborted a write or closed a database, and the disk is not full: what is opened anew may be written again. */
 export function isWriteLost({ code, details }: Failure): boolean {
-  return code === 'storage' && details?.['reason'] === 'failed'
+  return code === 'storage' && (details?.['reason'] === 'failed' || details?.['reason'] === 'closed')
 }

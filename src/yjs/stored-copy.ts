@@ -1,8 +1,9 @@
 /**
  * This browser's copy of a document, kept by `y-indexeddb`. That library has no error event: with a
  * database that does not open it never loads, and with a closed one it throws into the user's edit.
- * This class watches the database, and on a fault reports it and stores nothing more. Only an aborted write is
- * made up for. It also flushes the page's own edits, which the library leaves to the operating system.
+ * This class watches the database, and on a fault reports it and stores nothing more. It makes up for an aborted
+ * write, and opens a closed database again. It also flushes the page's own edits, which the library leaves to the
+ * operating system.
  */
 import { type Doc, encodeStateAsUpdate } from 'yjs'
 import type { EntryPeer } from '../client/entry-peer.js'
@@ -26,7 +27,8 @@ export class StoredCopy {
   /** Resolves when the copy is in the document, has failed, or was closed. */
   readonly loaded: Promise<void>
   /** The origin of the updates that come from the disk. */
-  readonly origin: IndexeddbPersistence
+  origin: IndexeddbPersistence
+  readonly #database: string
   readonly #fail: (fault: StorageFault) => void
   #resolve: () => void = () => {}
   readonly #peer: EntryPeer
@@ -48,6 +50,10 @@ export class StoredCopy {
   #timer: Timer | null = null
   /** The transaction that takes the updates of the running code. */
   #batch: IDBTransaction | null = null
+  /** The last one whose database was closed under it. */
+  #lost: IndexeddbPersistence | null = null
+  /** Set from the loss of the database until the next one has loaded, or the copy has ended. */
+  #reopening: Promise<void> | null = null
 
   constructor(database: string, doc: Doc, peer: EntryPeer, fail: (fault: StorageFault) => void) {
     this.#peer = peer
@@ -55,8 +61,13 @@ export class StoredCopy {
     this.loaded = new Promise((resolve) => {
       this.#resolve = resolve
     })
-    const persistence = new IndexeddbPersistence(database, doc)
-    this.origin = persistence
+    this.#database = database
+    this.origin = this.#open(doc)
+  }
+
+  /** The library stores the whole document, and adds what the disk has. */
+  #open(doc: Doc): IndexeddbPersistence {
+    const persistence = new IndexeddbPersistence(this.#database, doc)
     const store = persistence._storeUpdate
     doc.off('update', store)
     // `destroy` removes the listener that it finds in this field.
@@ -67,7 +78,7 @@ export class StoredCopy {
       try {
         store(update, origin)
       } catch (error) {
-        this.#stop(storageFaultOf(error, 'closed'))
+        this.#reopen(persistence, storageFaultOf(error, 'closed'))
       } finally {
         persistence.db = db
       }
@@ -77,8 +88,33 @@ export class StoredCopy {
     doc.off('destroy', persistence.destroy)
     void persistence.whenSynced.then(this.#resolve)
     persistence._db
-      .then((opened) => this.#watch(opened))
+      .then((opened) => this.#watch(persistence, opened))
       .catch((error) => this.#stop(storageFaultOf(error, 'unavailable')))
+    return persistence
+  }
+
+  /** iOS closes all databases of an app in the background. A copy that has not loaded, or has another fault, stops. */
+  #reopen(lost: IndexeddbPersistence, fault: StorageFault): void {
+    if (this.#isClosed || lost !== this.origin || lost === this.#lost) return
+    if (!lost.synced || (fault.cause && (fault.cause as Error).name !== 'InvalidStateError')) {
+      this.#stop(fault)
+      return
+    }
+    this.#lost = lost
+    lost.destroy().catch(() => {})
+    this.#batch = null
+    this.#aborts.seen += 1
+    this.#reopening = new Promise<void>((resolve) => {
+      this.#resolve = resolve
+    }).then(() => {
+      this.#reopening = null
+    })
+    void Promise.resolve(this.#peer.platform.isStillStored?.(this.#database)).then((isStored) => {
+      if (!isStored) this.#stop(fault)
+      if (this.#isClosed) return
+      this.origin = this.#open(lost.doc)
+      void this.save()
+    })
   }
 
   /** The page itself has changed the document. */
@@ -153,11 +189,13 @@ export class StoredCopy {
 
   /** One transaction behind those of the library. Its flush covers them too. Resolves also if it is aborted. */
   async #write(): Promise<void> {
-    const [{ made }, { seen, mended }, { doc, synced }] = [this.#edits, this.#aborts, this.origin]
+    if (this.#reopening) await this.#reopening
+    const [{ made }, { seen, mended }, persistence] = [this.#edits, this.#aborts, this.origin]
+    const { doc, synced } = persistence
     const { durability } = this.#peer.settings
     try {
       const whole = seen > mended || !synced ? encodeStateAsUpdate(doc) : null
-      const transaction = (await this.origin._db).transaction([updatesStore, customStore], 'readwrite', { durability })
+      const transaction = (await persistence._db).transaction([updatesStore, customStore], 'readwrite', { durability })
       if (whole) transaction.objectStore(updatesStore).add(whole)
       // A browser may skip a write that changes no byte.
       else transaction.objectStore(customStore).put(`${doc.clientID} ${made}`, 'flushed')
@@ -171,7 +209,7 @@ export class StoredCopy {
       if (this.#aborts.seen === seen) this.#edits.saved = made
       if (this.#edits.saved === this.#edits.made) this.#endCount()
     } catch (error) {
-      this.#stop(storageFaultOf(error, 'closed'))
+      this.#reopen(persistence, storageFaultOf(error, 'closed'))
     }
   }
 
@@ -196,17 +234,19 @@ export class StoredCopy {
     this.#resolve()
   }
 
-  #watch(database: IDBDatabase): void {
-    const on = (type: string, faultOf: (event: Event) => StorageFault) =>
-      database.addEventListener(type, (event) => this.#stop(faultOf(event)))
-    on('close', () => new StorageFault('closed', 'the browser has closed its database'))
-    on('versionchange', () => new StorageFault('cleared', 'its database was deleted'))
-    const aborted = ({ target }: Event): void =>
+  #watch(persistence: IndexeddbPersistence, database: IDBDatabase): void {
+    const closed = new StorageFault('closed', 'the browser has closed its database')
+    database.addEventListener('close', () => this.#reopen(persistence, closed))
+    database.addEventListener('versionchange', () =>
+      this.#stop(new StorageFault('cleared', 'its database was deleted')),
+    )
+    const aborted = ({ target }: Event): unknown =>
+      persistence === this.origin &&
       this.#aborted(storageFaultOf((target as IDBTransaction).error ?? 'the browser has aborted a write'))
     database.addEventListener('abort', aborted, { capture: true })
     // Runs after the transaction that loads the document.
     database.transaction(updatesStore).objectStore(updatesStore).count().onsuccess = () => {
-      if (!this.origin.synced) this.#stop(new StorageFault('failed', 'its stored copy could not be loaded'))
+      if (!persistence.synced) this.#stop(new StorageFault('failed', 'its stored copy could not be loaded'))
     }
   }
 

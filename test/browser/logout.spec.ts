@@ -1,7 +1,7 @@
 /** A logout that answers with `Clear-Site-Data: "storage"`, in a page that is not loaded again. */
 import { findFirefox } from '../../scripts/firefox.js'
 import { FirefoxTab, launchFirefox } from './firefox.js'
-import { expect, type Meadow, openTab, test, until } from './kit.js'
+import { expect, type Meadow, onlyInAll, openTab, test, until } from './kit.js'
 import type { MixedTab } from './kit-tab.js'
 
 /** `run` evaluates a script in the first tab, and `open` opens a second one in its browser. */
@@ -36,6 +36,19 @@ async function logOutAndJoin(
   await run(`lobby.store.set('key', 'value').then(() => lobby.leave())`)
 }
 
+/** A logout aborts the write that is under way. Whether the page hears that first is a race, so it is repeated. */
+async function logOutWhileWriting(tab: MixedTab, run: (script: string) => Promise<unknown>): Promise<void> {
+  for (let round = 0; round < 8; round++) {
+    await tab.join(`writing ${round}`)
+    await run(`kit.room.ready.then(async () => {
+      const write = () => kit.room.store.set('key', Math.random()).then(write, () => {})
+      await Promise.all([write(), fetch('/logout')])
+    })`)
+    await until('the room has failed', async () => (await tab.status()) === 'failed')
+    expect(await run('indexedDB.databases()')).toEqual([])
+  }
+}
+
 test('Chromium: the next person joins as another user', async ({ meet, context }) => {
   const tab = await openTab(context)
   const open = () => openTab(context)
@@ -44,7 +57,10 @@ test('Chromium: the next person joins as another user', async ({ meet, context }
   await expect(tab.page.locator('iframe')).toHaveCount(0)
 })
 
-test('Firefox: the next person joins as another user', async ({ meet, baseURL }) => {
+test('Firefox: the next person joins as another user, and a logout during a write leaves no database', async ({
+  meet,
+  baseURL,
+}) => {
   const firefox = findFirefox()
   test.skip(firefox === null, 'NO FIREFOX on this machine: apt-get install firefox-esr, or set FIREFOX_PATH')
   const browser = await launchFirefox(firefox?.path ?? '')
@@ -52,8 +68,15 @@ test('Firefox: the next person joins as another user', async ({ meet, baseURL })
     const open = () => FirefoxTab.open(browser, `${baseURL}/test/browser/pages/room.html`)
     const tab = await open()
     const [page] = (await browser.pages()).slice(-1)
-    await logOutAndJoin(await meet('three browsers'), tab, async (script) => page?.evaluate(script), open)
+    const run = async (script: string): Promise<unknown> => page?.evaluate(script)
+    await logOutAndJoin(await meet('three browsers'), tab, run, open)
+    await logOutWhileWriting(tab, run)
   } finally {
     await browser.close()
   }
+})
+
+test('Chromium: a logout during a write leaves no database', onlyInAll, async ({ context }) => {
+  const tab = await openTab(context)
+  await logOutWhileWriting(tab, (script) => tab.page.evaluate(script))
 })

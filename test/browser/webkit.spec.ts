@@ -6,6 +6,7 @@ import { outliveOutage } from './outage.js'
 import { joinWithPreloads } from './preloaded-join.js'
 import { servePreloadingApp } from './preloading-app.js'
 import { WebKitBrowser, type WebKitTab } from './webkit.js'
+import { Commands } from './webkit-commands.js'
 import { prepareStall, stall } from './webkit-stall.js'
 
 const webkit = findWebKit()
@@ -202,4 +203,43 @@ test('a room outlives its neighbour in the worker, and comes back after the deat
   await tab.join('neighbours')
   expect(await tab.evaluate(leaveAndCrash)).toEqual(asItShouldBe)
   await tab.close()
+})
+
+test('[L3] a logout that clears the site ends the room, which is not stored again', async ({ open }) => {
+  const tab = await open()
+  await joinAll('logout', [tab])
+  expect((await tab.set('key', 'private')).ok).toBe(true)
+  await tab.evaluate(() => fetch('/logout').then(() => null))
+  await until('the room has failed', async () => (await tab.status()) === 'failed')
+  expect(await tab.evaluate(() => indexedDB.databases())).toEqual([])
+  await tab.close()
+})
+
+test('[L3] the network process ends and closes all databases: the field takes only what outlives a reload', async ({
+  baseURL,
+}) => {
+  if (!webkit) throw new Error('without WebKit these tests are skipped')
+  const [browser, app] = [await WebKitBrowser.launch(webkit), new Commands()]
+  try {
+    await browser.open(`${baseURL}/test/browser/pages/background.html?commands=${await app.listen()}`)
+    expect(await app.run('type', 'before')).toBe(true)
+    const { peerId } = await app.run('state')
+    await Promise.all([app.nextRequest(), browser.endNetworkProcess()])
+    await until('the room has opened its storage, or has failed', async () => {
+      const { status, changes, dialog } = await app.run('state')
+      return (status === 'ready' && changes > 0) || dialog !== null
+    })
+    const state = await app.run('state')
+    const hasTyped = await app.run('type', ' after')
+    test.info().annotations.push({ type: 'the engine opens its databases again', description: String(hasTyped) })
+    expect(hasTyped).toBe(state.dialog === null)
+    if (hasTyped) expect(await app.run('state')).toMatchObject({ status: 'ready', errors: [] })
+    await app.run('reload')
+    expect(await app.run('read')).toEqual(Array(2).fill(hasTyped ? 'before after' : 'before'))
+    expect(await app.run('state')).toMatchObject({ peerId, dialog: null })
+    expect(await app.run('type', ' again')).toBe(true)
+  } finally {
+    app.close()
+    await browser.close()
+  }
 })

@@ -1,7 +1,8 @@
 /** Tabs of one WebKit profile, by WebDriver. Playwright drives only a WebKit of its own making, which needs another Linux. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
@@ -25,6 +26,8 @@ export class WebKitBrowser {
   readonly #emptyTab: string
   /** The end of the last command: a session speaks to one tab at a time, so nothing may come between choosing a tab and the command for it. */
   #last: Promise<unknown> = Promise.resolve()
+  /** The id of the browser's process, once its driver has no session to end it with. */
+  #orphan: number | undefined
 
   private constructor(processes: readonly ChildProcess[], profile: string, url: string, emptyTab: string) {
     this.#processes = processes
@@ -72,8 +75,20 @@ export class WebKitBrowser {
     return tab
   }
 
+  /** Ends this browser's network process, as iOS does in the background. That closes all databases, and ends the session. */
+  async endNetworkProcess(): Promise<void> {
+    const started = await descendantsOf(Number(this.#processes[0]?.pid))
+    this.#orphan = started[0]
+    for (const pid of started) {
+      const command = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')
+      if (command.includes('WebKitNetworkProcess')) return void process.kill(pid, 'SIGKILL')
+    }
+    throw new Error('this browser has no network process')
+  }
+
   async close(): Promise<void> {
     await send('DELETE', this.#url).catch(() => {})
+    if (this.#orphan && existsSync(`/proc/${this.#orphan}`)) process.kill(this.#orphan)
     for (const child of this.#processes) if (child.kill()) await once(child, 'exit')
     // The browser's own processes may still write while they end.
     await rm(this.#profile, { recursive: true, force: true, maxRetries: 10 })
@@ -86,6 +101,13 @@ export class WebKitBrowser {
     this.#last = done.catch(() => {})
     return done
   }
+}
+
+async function descendantsOf(pid: number): Promise<number[]> {
+  const threads = await readdir(`/proc/${pid}/task`).catch(() => [])
+  const lists = threads.map((thread) => readFile(`/proc/${pid}/task/${thread}/children`, 'utf8').catch(() => ''))
+  const children = (await Promise.all(lists)).flatMap((list) => list.match(/\d+/g) ?? []).map(Number)
+  return [...children, ...(await Promise.all(children.map(descendantsOf))).flat()]
 }
 
 interface Handle {

@@ -217,6 +217,37 @@ test('after aborted writes the copy stores the whole document again', async ({ m
   }
 })
 
+test('a copy whose database was closed opens it again, and stores what she has typed meanwhile', async ({ meet }) => {
+  const meadow = await meet('one browser')
+  const tab = await meadow.open()
+  await openNotes(tab, 'Ann')
+  for (const hasEvent of [true, false]) {
+    await tab.page.evaluate(async (hasEvent) => {
+      const { doc, provider } = window.notes
+      window.disk.last?.close()
+      if (hasEvent) window.disk.last?.dispatchEvent(new Event('close'))
+      doc.getText('text').insert(0, 'meanwhile ')
+      await provider.flush()
+    }, hasEvent)
+    expect([await errorsOf(tab), await unsavedOf(tab)]).toEqual([[], 0])
+  }
+  await type(tab, 'later')
+  await saved(tab)
+  await tab.reload(meadow.room)
+  await openNotes(tab, 'Ann')
+  expect(await storedOf(tab)).toBe('meanwhile meanwhile later')
+})
+
+test('a copy that the browser has cleared is not stored again', async ({ meet }) => {
+  const tab = await (await meet('one browser')).open()
+  await openNotes(tab, 'Ann')
+  await tab.page.evaluate(() => fetch('/logout').then(() => {}))
+  await expect.poll(() => errorsOf(tab)).toEqual([expect.stringMatching(/^StorageError (closed|cleared)$/)])
+  await until('the room has failed', async () => (await tab.status()) === 'failed')
+  await type(tab, 'in memory')
+  expect(await tab.page.evaluate(() => indexedDB.databases())).toEqual([])
+})
+
 test('a damaged copy is a StorageError, and clearData() deletes it', async ({ meet }) => {
   const tab = await (await meet('one browser')).open()
   await openNotes(tab, 'Ann')

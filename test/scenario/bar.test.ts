@@ -185,3 +185,18 @@ it('counts no keeper as a person', async () => {
   const page = await look(story, a)
   expect([a.page.room.members.current.length, page.texts('.people')]).toEqual([2, ['Only you are here']])
 })
+
+it('stops the typing with a dialog when the room has lost its disk, and leaves the reload to her', async () => {
+  const story = Object.assign(new RecipeStory('lost disk', abroad), { joinOptions: withoutMailbox })
+  const [tab] = (await story.open(1)) as [SimTab]
+  const page = await look(story, tab)
+  tab.browser.disks.get(tab.page.peerId)?.delete()
+  await story.pass(500)
+  expect(page.texts('dialog[open] p')).toEqual([expect.stringContaining('can no longer store your work')])
+  expect(page.location.reload).not.toHaveBeenCalled()
+  await page.press('Reload')
+  await page.press('Cancel')
+  expect(page.texts('dialog')).toEqual([])
+  await page.press('Reload')
+  expect(page.location.reload).toHaveBeenCalledTimes(2)
+})

@@ -75,6 +75,40 @@ it('[L3] a lost write begins a new life, and a second one within a minute ends t
   expect(room.status).toBe('failed')
 })
 
+it.each([true, false])('[L3] a closed database begins a new life only if it is still stored: %s', async (isStored) => {
+  const story = new Story('closed database')
+  const [tab] = await story.open(1)
+  const disk = tab?.browser.disks.get(tab.page.peerId)
+  if (!tab || !disk) throw new Error('no tab with a disk')
+  const { room, peer } = tab.page
+  let answer = (): void => {}
+  peer.platform.isStillStored = () =>
+    new Promise((resolve) => {
+      answer = () => resolve(isStored)
+    })
+  await story.settle(room.store.set('before', 1))
+  disk.disconnect()
+  await story.pass(100)
+  const typed = room.store.set('meanwhile', 2).then(() => room.store.entries(''))
+  answer()
+  if (isStored) expect(await story.settle(typed)).toMatchObject([{ value: 1 }, { value: 2 }])
+  else await expect(typed).rejects.toMatchObject({ code: 'storage', reason: 'closed' })
+  expect(room.status).toBe(isStored ? 'ready' : 'failed')
+})
+
+it('[L3] a write that a logout has aborted begins no new life', async () => {
+  const story = new Story('aborted by a logout')
+  const [tab] = await story.open(1)
+  const disk = tab?.browser.disks.get(tab.page.peerId)
+  if (!tab || !disk) throw new Error('no tab with a disk')
+  const { room, peer } = tab.page
+  peer.platform.isStillStored = async () => false
+  disk.condition.aborts = true
+  room.store.set('key', 1).catch(() => {})
+  await story.pass(1_000)
+  expect([room.status, room.error]).toMatchObject(['failed', { code: 'storage', reason: 'closed' }])
+})
+
 describe('[L3] a lost write at any instant', () => {
   /** The disk of a lone tab aborts one write, after each number of events that follow the start of `use`. */
   async function sweep(use: (room: Room) => Promise<unknown>, check: (story: Story, room: Room) => Promise<void>) {

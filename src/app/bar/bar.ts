@@ -1,5 +1,5 @@
 /** The bar: a row with the status and the people, one panel below it, and the questions for a person. */
-import { RoomAuthError } from '../../client/errors.js'
+import { RoomAuthError, StorageError } from '../../client/errors.js'
 import { linkTo } from '../address.js'
 import type { AnyRoom } from '../opened.js'
 import type { Opening } from '../options.js'
@@ -43,6 +43,7 @@ export class Bar {
   readonly #root: HTMLElement
   #entered: Entered | undefined
   #added: HTMLElement | undefined
+  #hasStoppedTyping = false
   /** The button whose panel is open. */
   #pressed: HTMLButtonElement | undefined
 
@@ -81,7 +82,8 @@ export class Bar {
       setText(this.#status, text)
       this.#status.classList.toggle('good', !cause && (state === 'saved' || state === 'local'))
       this.#status.classList.toggle('bad', Boolean(cause) && cause !== 'connecting')
-      if (cause === 'failed')
+      if (room.error instanceof StorageError) this.#stopTyping()
+      else if (cause === 'failed')
         fill(
           this.#failure,
           button(words.reload, () => location.reload()),
@@ -125,6 +127,26 @@ export class Bar {
     setText(this.#status, words.notOpened)
     this.#status.className = 'status bad'
     fill(this.#failure, notice(words, { text, choices: isCutOff ? [] : [[words.reload, () => location.reload()]] }))
+  }
+
+  /**
+   * No disk would take her further typing, so a modal dialog makes the page inert. It does not reload by itself: that
+   * would erase her last words, and join again after a logout. She can close it to copy those words.
+   */
+  #stopTyping(): void {
+    if (this.#hasStoppedTyping) return
+    this.#hasStoppedTyping = true
+    const words = this.#words
+    const reload = (): void => location.reload()
+    const dialog = element('dialog')
+    const choices = [[words.reload, reload] as const, [words.cancel, () => dialog.close()] as const]
+    dialog.append(notice(words, { text: words.cannotStore, choices }))
+    dialog.onclose = () => {
+      dialog.remove()
+      fill(this.#failure, button(words.reload, reload))
+    }
+    this.#root.append(dialog)
+    if (dialog.isConnected) dialog.showModal()
   }
 
   /** False if the app has a login. */

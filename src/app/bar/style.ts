@@ -51,6 +51,7 @@ label { gap: 2px }
 .panel, .notice { width: 100%; max-width: 34em }
 .panel { display: grid; gap: 16px; justify-self: end; padding-block: 4px 8px }
 .notice { margin-inline: auto; padding: 12px; border: 1px solid #8888; border-radius: 10px; background: #8881 }
+dialog { margin: auto; padding: 0; border: 0; border-radius: 10px }
 ul { max-height: 50vh; padding: 0; overflow-y: auto; border-bottom: 1px solid #8884 }
 li { padding: 8px 3px; border-top: 1px solid #8884 }
 dl { display: grid; grid-template-columns: minmax(4.5em, auto) 1fr; gap: 8px; align-items: baseline }

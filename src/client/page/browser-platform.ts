@@ -22,6 +22,7 @@ import { followCondition, isLoneVoter, keepBusy, lastWordTakes } from './life/co
 import { postTabGoodbyes } from './life/goodbye.js'
 import { beginLife, forgetIdentity, recallIdentity, rememberIdentity } from './life/identity.js'
 import { listenToPage } from './life/listen.js'
+import { isStillStored } from './life/still-stored.js'
 import { storedNotes } from './life/stored-notes.js'
 import type { EarlyNetwork } from './network/early-network.js'
 import type { PagePeer } from './peer.js'
@@ -60,6 +61,7 @@ export const browserPlatform: PagePlatform = {
   timelines: pageTimelines,
   siteStorage,
   storageLostAt,
+  isStillStored,
   randomAuthor,
   recallIdentity,
   rememberIdentity,

@@ -9,6 +9,7 @@ import type { BeginRequest, Claimed } from '../../contract/protocol.js'
 import type { RoomSettings } from '../../machine/command.js'
 import { type Failure, internalFailure } from '../../shared/failure.js'
 import { leaveWithinMax } from '../../shared/life.js'
+import { isWriteLost } from '../../shared/storage-fault.js'
 import type { Value } from '../../shared/value.js'
 import { PageDocuments } from '../documents/documents.js'
 import { DocumentKeepers } from '../documents/keepers.js'
@@ -605,7 +606,20 @@ export class PagePeer implements SharedRoom {
       }
     }
     this.#endThisLife()
-    void this.#enter()
+    if (failure && isWriteLost(failure)) void this.#enterIfStored(failure)
+    else void this.#enter()
+  }
+
+  /**
+   * A browser also aborts writes and closes databases to clear them, and a new life would store the room again after
+   * that logout. If the browser does not answer, only a database that was open a moment ago is worth a try.
+   */
+  async #enterIfStored(failure: Failure): Promise<void> {
+    const isStored = await this.platform.isStillStored?.(this.peerId)
+    if (this.#isClosed) return
+    if (!(isStored ?? failure.details?.['reason'] !== 'closed'))
+      this.connection.fail({ ...failure, details: { reason: 'closed' } })
+    else if (!this.#life && !this.suspended) await this.#enter()
   }
 
   #sayGoodbye(): void {

@@ -50,6 +50,8 @@ export interface PagePlatform {
   readonly siteStorage: { readonly isPersisted: boolean; check(): Promise<unknown>; persist(): Promise<boolean> }
   /** When the browser last reported that it had deleted the site's databases, ms since 1970, or null. */
   storageLostAt?(): number | null
+  /** Whether the database whose name ends like this still exists. Undefined if the browser does not say. Never rejects. */
+  isStillStored?(ending: string): Promise<boolean | undefined>
   /** Never returns the same text twice, on any page. */
   readonly randomAuthor: () => string
   /** Rejects with a `ComityError`. `ended` is aborted when the life ends. */

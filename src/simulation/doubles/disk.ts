@@ -76,7 +76,13 @@ export class SimDisk {
   /** The browser deletes the database although it is open. Transactions under way are undone. */
   delete(): void {
     this.#interrupt()
-    this.#open?.lose()
+    this.#open?.lose(new StorageFault('cleared', 'the database was deleted'))
+  }
+
+  /** The browser closes the database, and does not say whether it keeps the data. */
+  disconnect(): void {
+    this.#interrupt()
+    this.#open?.lose(new StorageFault('closed', 'the browser closed the database'))
   }
 
   /**
@@ -239,9 +245,8 @@ export class SimStorage implements Storage {
     this.#onlost = tell
   }
 
-  /** The browser has deleted the open database. */
-  lose(): void {
-    const fault = new StorageFault('cleared', 'the database was deleted')
+  /** The browser has deleted or closed the open database. */
+  lose(fault: StorageFault): void {
     this.#failure ??= fault
     this.#thread.post(0, 'database deleted', () => this.#onlost(fault))
   }

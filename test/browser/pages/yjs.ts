@@ -17,8 +17,8 @@ export interface Notes {
 declare global {
   interface Window {
     notes: Notes
-    /** The durability of each finished write of a document, and how many of the next ones are aborted. */
-    disk: { readonly written: string[]; aborts: number }
+    /** The durability of each finished write of a document, how many of the next ones are aborted, and the last one's database. */
+    disk: { readonly written: string[]; aborts: number; last?: IDBDatabase }
     openNotes(user: string, options?: Pick<ProviderOptions, 'persist'>): Promise<void>
   }
 }
@@ -28,6 +28,7 @@ const { transaction } = IDBDatabase.prototype
 IDBDatabase.prototype.transaction = function (...args: Parameters<IDBDatabase['transaction']>) {
   const begun = transaction.apply(this, args)
   if (!this.name.includes('yjs') || begun.mode !== 'readwrite') return begun
+  window.disk.last = this
   begun.addEventListener('complete', () => window.disk.written.push(begun.durability))
   if (window.disk.aborts-- > 0) queueMicrotask(() => begun.abort())
   return begun
