@@ -3,7 +3,7 @@ import type { Stats } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
 import { type IncomingMessage, type RequestListener, type ServerResponse, STATUS_CODES } from 'node:http'
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
-import { GzipSender } from './gzip.js'
+import { CompressedSender } from './compressed.js'
 import { send } from './send.js'
 
 /**
@@ -24,7 +24,7 @@ const encodings = { '.br': 'br', '.gz': 'gzip' }
  * files that are compressed at once.
  */
 export async function serveFiles(directory: string, gzipStreams?: number): Promise<RequestListener> {
-  const gzip = new GzipSender(gzipStreams)
+  const compressed = new CompressedSender(gzipStreams)
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     if (request.method !== 'GET' && request.method !== 'HEAD') return end(response, 405, { allow: 'GET, HEAD' })
     const [, path = '', query = ''] = /^([^?]*)(.*)$/s.exec(request.url ?? '') ?? []
@@ -42,7 +42,7 @@ export async function serveFiles(directory: string, gzipStreams?: number): Promi
     if (!stats.isFile()) return end(response, 404)
     // A browser asks each time whether its copy is current, so that a reload shows a new build.
     response.setHeader('cache-control', 'no-cache').setHeader('x-content-type-options', 'nosniff')
-    if (await gzip.send(request, response, join(directory, decodeURIComponent(encoded)), stats)) return
+    if (await compressed.send(request, response, join(directory, decodeURIComponent(encoded)), stats)) return
     nameEncoding(response, encoded)
     send(request, encoded, { root: directory, index: false }).pipe(response)
   }

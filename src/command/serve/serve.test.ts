@@ -1,13 +1,13 @@
 import { randomBytes, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
 import { createServer, type IncomingMessage } from 'node:http'
 import { type RequestOptions, request } from 'node:https'
 import { type AddressInfo, connect, isIP } from 'node:net'
 import { dirname, join } from 'node:path'
 import process from 'node:process'
 import { buffer, text } from 'node:stream/consumers'
-import { gunzipSync } from 'node:zlib'
+import { brotliCompressSync, brotliDecompressSync, gunzipSync } from 'node:zlib'
 import { decodeQR } from 'qr/decode.js'
 import { generate } from 'selfsigned'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -106,7 +106,7 @@ const withSignals = it.skipIf(process.platform === 'win32')
 describe('compression', () => {
   const script = 'console.log("again")\n'.repeat(1_000)
   const get = (path: string, headers: Record<string, string> = {}, method = 'GET') =>
-    server.get(path, { method, headers: { 'accept-encoding': 'gzip, deflate, br, zstd', ...headers } })
+    server.get(path, { method, headers: { 'accept-encoding': 'gzip, deflate, zstd', ...headers } })
   beforeAll(() => {
     for (const file of ['long.js', 'long.css', 'long.wasm', 'long.png', 'long.js.gz', 'changing.js'])
       writeFileSync(at(`app/${file}`), script)
@@ -160,6 +160,41 @@ describe('compression', () => {
     expect(part).toMatchObject({ status: 206, body: 'console', headers: { vary: 'accept-encoding' } })
     const { etag = '' } = (await get('/long.js')).headers
     expect(await get('/long.js', { range: 'bytes=7-', 'if-range': etag })).toMatchObject({ status: 200, body: script })
+  })
+
+  const asBrowser = { 'accept-encoding': 'gzip, deflate, br, zstd' }
+  async function whenBrotli(path: string) {
+    await expect.poll(async () => (await get(path, asBrowser)).headers['content-encoding']).toBe('br')
+    return get(path, asBrowser)
+  }
+
+  it('sends gzip at once, and brotli of level 11 when it has made that', async () => {
+    const source = readFileSync(new URL('serve.ts', import.meta.url))
+    writeFileSync(at('app/source.js'), source)
+    const first = await get('/source.js', asBrowser)
+    expect(first.headers['content-encoding']).toBe('gzip')
+    const { bytes, headers } = await whenBrotli('/source.js')
+    expect(brotliDecompressSync(bytes)).toEqual(source)
+    // Node's default is level 11.
+    expect(bytes).toHaveLength(brotliCompressSync(source).length)
+    expect(headers).toMatchObject({ vary: 'accept-encoding', 'content-type': first.headers['content-type'] })
+    const head = await get('/source.js', asBrowser, 'HEAD')
+    expect(head).toMatchObject({ body: '', headers: { etag: headers.etag, 'content-length': String(bytes.length) } })
+    for (const etag of [first.headers.etag ?? '', headers.etag ?? ''])
+      expect(await get('/source.js', { ...asBrowser, 'if-none-match': etag })).toMatchObject({
+        status: 304,
+        headers: { etag },
+      })
+    expect((await get('/source.js', { 'accept-encoding': 'gzip, br;q=0' })).headers['content-encoding']).toBe('gzip')
+    expect((await get('/source.js', { ...asBrowser, range: 'bytes=0-2' })).body).toBe('/**')
+  })
+
+  it('sends no brotli of an earlier build, even if the size and the date are the same', async () => {
+    for (const content of [`${script}first()`, `${script}later()`]) {
+      writeFileSync(at('app/rebuilt.js'), content)
+      utimesSync(at('app/rebuilt.js'), 1, 1)
+      expect(String(brotliDecompressSync((await whenBrotli('/rebuilt.js')).bytes))).toBe(content)
+    }
   })
 
   it('sends plain files while all compressors serve stalled clients, and compresses again when those have gone', async () => {

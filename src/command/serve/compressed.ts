@@ -1,10 +1,11 @@
-/** Compresses an app's files while it sends them. It stores nothing, so the next request gets a new build. */
+/** Sends an app's files with brotli once that is made, and until then with gzip, which it makes while it sends. */
 import type { Stats } from 'node:fs'
 import { open } from 'node:fs/promises'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { extname } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
+import { BrotliCopies } from './brotli.js'
 
 /** The types of the files that shrink, by their extension. Images, fonts and videos are compressed already. */
 const types: Readonly<Record<string, string>> = {
@@ -22,7 +23,8 @@ const bytesMin = 1_024
 /** Requests with these headers refer to the bytes or the date of the plain file. */
 const plainHeaders = ['range', 'if-match', 'if-unmodified-since']
 
-export class GzipSender {
+export class CompressedSender {
+  readonly #brotli = new BrotliCopies()
   #freeStreams: number
 
   /** `streamsMax`: the most files at once. zlib takes 256 KiB for each, and twenty browsers open 120 connections. */
@@ -38,10 +40,19 @@ export class GzipSender {
     const type = types[extname(path).toLowerCase()]
     if (!type || stats.size < bytesMin) return false
     response.setHeader('vary', 'accept-encoding')
-    if (!acceptsGzip(request) || plainHeaders.some((name) => name in request.headers)) return false
-    const etag = `W/"${stats.size}-${stats.mtimeMs}-gzip"`
-    const headers = { etag, 'content-type': type, 'content-encoding': 'gzip' }
-    if (hasCached(request, etag)) response.writeHead(304, { etag }).end()
+    if (plainHeaders.some((name) => name in request.headers)) return false
+    const [takesBrotli, takesGzip] = [accepts(request, 'br'), accepts(request, 'gzip', '*')]
+    const copy = takesBrotli ? this.#brotli.get(path, stats) : undefined
+    const etagOf = (encoding: string): string => `W/"${stats.size}-${stats.mtimeMs}-${encoding}"`
+    // A browser keeps the encoding that it has, also after a restart of this server.
+    const etags = [...(takesBrotli ? [etagOf('br')] : []), ...(takesGzip ? [etagOf('gzip')] : [])]
+    const cached = etags.find((etag) => hasCached(request, etag))
+    const encoding = copy ? 'br' : 'gzip'
+    const headers = { etag: etagOf(encoding), 'content-type': type, 'content-encoding': encoding }
+    if (cached) response.writeHead(304, { etag: cached }).end()
+    // Node sends no body for HEAD.
+    else if (copy) response.writeHead(200, { ...headers, 'content-length': copy.length }).end(copy)
+    else if (!takesGzip) return false
     else if (request.method === 'HEAD') response.writeHead(200, headers).end()
     else return this.#stream(path, response, headers)
     return true
@@ -60,11 +71,11 @@ export class GzipSender {
   }
 }
 
-/** An entry for gzip overrides `*`, and `q=0` refuses. */
-function acceptsGzip({ headers }: IncomingMessage): boolean {
+/** The first of `names` that has an entry decides, and `q=0` refuses. */
+function accepts({ headers }: IncomingMessage, ...names: string[]): boolean {
   const entries = String(headers['accept-encoding']).toLowerCase().replace(/\s/g, '').split(',')
   const entryOf = (name: string): string | undefined => entries.find((entry) => entry.split(';')[0] === name)
-  const entry = entryOf('gzip') ?? entryOf('*')
+  const entry = names.map(entryOf).find(Boolean)
   return entry !== undefined && !/;q=0(\.0*)?$/.test(entry)
 }
 
