@@ -60,6 +60,12 @@ describe('preloading', () => {
     expect(links).toEqual([chunksAt('./'), chunksAt('../../'), [], []])
   })
 
+  it("asks for the page's own script first, also in a page without a head", async () => {
+    const { root } = await buildApp({ 'index.html': joining.replace('<head></head>', '<!doctype html>') })
+    const html = readFileSync(join(root, 'dist/index.html'), 'utf8')
+    expect(html.match(/<script|data-comity/g)).toEqual(['<script', ...Array(4).fill('data-comity')])
+  })
+
   it.each(['/app/', 'https://cdn.example.org/app/'])('follows the base %s, and has the nonce', async (base) => {
     const { linksIn } = await buildApp({ 'index.html': joining }, { base, html: { cspNonce: 'NONCE' } })
     expect(withoutHashes(linksIn('index.html'))).toEqual(chunksAt(base))

@@ -75,7 +75,8 @@ function linksOf(entry: Chunk, bundle: Bundle, root: string): HtmlTagDescriptor[
         href: root + encodeURI(chunk.fileName),
         [mark]: marks.get(chunk) ?? false,
       },
-      injectTo: 'head',
+      // Behind the page's script. In a page without a head, Vite would put a link for the head before it.
+      injectTo: 'body',
     }))
 }
 
