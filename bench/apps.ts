@@ -63,13 +63,18 @@ export interface Visit {
 
 let built: Promise<unknown> | undefined
 
-/** Builds `apps/NAME.ts` below that folder with Vite's defaults, and serves it on a free port. `packages` has the folders of further imports. */
-export async function openApp(folder: string, name: string, packages: Record<string, string> = {}): Promise<App> {
+/** Builds `dist`, unless it is the build of the present sources. */
+export async function buildPackage(): Promise<void> {
   if (!isBuilt(root))
     built ??= promisify(execFile)(process.execPath, ['scripts/run.mjs', 'scripts/build.ts', '--unchecked'], {
       cwd: root,
     })
   await built
+}
+
+/** Builds `apps/NAME.ts` below that folder with Vite's defaults, and serves it on a free port. `packages` has the folders of further imports. */
+export async function openApp(folder: string, name: string, packages: Record<string, string> = {}): Promise<App> {
+  await buildPackage()
   const project = join(folder, `app-${name}`)
   const script = normalizePath(relative(project, join(root, `bench/apps/${name}.ts`)))
   mkdirSync(project, { recursive: true })

@@ -45,6 +45,7 @@ const coreNames = [
   'reducer',
   'download',
   'cold-start',
+  'first-visit',
   'reload',
   'mailbox',
   'mailbox-cost',

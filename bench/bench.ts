@@ -22,6 +22,7 @@ import { benchCrowd } from './crowd.js'
 import { benchSimulatedCrowdBeside } from './crowd-simulated.js'
 import { benchDownload } from './download.js'
 import { benchFailover } from './failover.js'
+import { benchFirstVisit } from './first-visit.js'
 import { benchGuestGame } from './guest-game.js'
 import { benchGuestViews } from './guest-views.js'
 import { benchHiddenMember } from './hidden-member.js'
@@ -81,6 +82,7 @@ async function main(args: BenchArguments): Promise<void> {
       'cloudflare',
       'download',
       'cold-start',
+      'first-visit',
       'reload',
       'mailbox',
       'guests',
@@ -125,6 +127,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('meeting')) add(await benchMeeting(args.rounds, args.seconds))
     if (args.cores.includes('download')) add(await benchDownload(folder))
     if (args.cores.includes('cold-start')) add(await benchColdStart(folder, args.rounds))
+    if (args.cores.includes('first-visit')) add(await benchFirstVisit(folder, args.rounds))
     if (args.cores.includes('reload')) add(await benchReload(folder, args.rounds))
     if (args.cores.includes('mailbox')) add(await benchMailbox(folder, args))
     if (args.cores.includes('mailbox-changes')) add(await benchMailboxChanges(folder, args.cases))
