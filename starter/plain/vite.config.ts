@@ -13,8 +13,8 @@ export default defineConfig(({ mode }) => ({
   preview: { port: 5274 },
   build: {
     rolldownOptions: {
-      // The editor gets a file of its own, which browsers keep when only the app changes.
-      output: { codeSplitting: { groups: [{ name: 'editor', test: /codemirror/ }] } },
+      // Yjs gets a file of its own, so browsers keep it and the editor when only the app changes.
+      output: { codeSplitting: { groups: [{ name: 'yjs', test: /node_modules[\\/](yjs|lib0)[\\/]/ }] } },
     },
   },
 }))

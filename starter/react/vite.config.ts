@@ -15,11 +15,11 @@ export default defineConfig(({ mode }) => ({
     rolldownOptions: {
       // The 'use client' of comity/react is for Next.
       checks: { moduleLevelDirective: false },
-      // The editor and React get files of their own, which browsers keep when only the app changes.
+      // Yjs and React get files of their own, so browsers keep them and the editor when only the app changes.
       output: {
         codeSplitting: {
           groups: [
-            { name: 'editor', test: /codemirror/ },
+            { name: 'yjs', test: /node_modules[\\/](yjs|lib0)[\\/]/ },
             { name: 'react', test: /node_modules[\\/]react/ },
           ],
         },

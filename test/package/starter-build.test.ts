@@ -32,12 +32,15 @@ async function deploy(settings: string, version: string): Promise<void> {
   await app.run(ours('vite'), 'build', '--outDir', 'site/app')
 }
 
-/** Serves the site, and mailboxes at `/signal`. `paths` has the requests for files. */
-async function host(): Promise<{ url: string; paths: string[]; stop(): Promise<void> }> {
+/** Serves the site, and mailboxes at `/signal`. `paths` has the requests for files. Those that `isLost` picks fail. */
+async function host(
+  isLost = (_path: string) => false,
+): Promise<{ url: string; paths: string[]; stop(): Promise<void> }> {
   const [serve, paths] = [await serveFiles(join(app.folder, 'site')), [] as string[]]
   const server = createServer((request, response) => {
     paths.push(request.url ?? '')
-    serve(request, response)
+    if (isLost(request.url ?? '')) response.destroy()
+    else serve(request, response)
   })
   const signaling = await createSignalingServer({ server, mailbox: { directory: join(app.folder, '.mailbox') } })
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -108,4 +111,33 @@ it('in a folder of its host, can be installed, follows a deploy and opens offlin
   expect([await ann.page.title(), await loadLate(ann.page)]).toEqual(['second', 'second'])
   await ann.page.getByLabel('Note').fill('Ship it today')
   await expect(statusOf(ann.page)).toContainText('Only on this device')
+})
+
+it('shows the text before the editor, whose failed load it tries again', { timeout: 300_000 }, async () => {
+  await deploy('VITE_SIGNALING=/signal', 'first')
+  let losesEditor = false
+  const { url } = await host((path) => losesEditor && path.includes('/editor-'))
+  const [ann, ben] = [new Visitor(app.folder), new Visitor(app.folder)]
+  const text = `Ship it\n\n${'A line that is longer than the note is wide. '.repeat(4)}\n  indented\n`
+  await ann.open(url)
+  await enterAs(ann.page, 'Ann')
+  await ann.page.getByLabel('Note').fill(text)
+  await ann.page.waitForFunction(() => navigator.serviceWorker.controller)
+
+  losesEditor = true
+  await ben.open(ann.page.url())
+  await ben.page.getByLabel('Your name').fill('Ben')
+  await ben.press('Join')
+  const preview = ben.page.locator('#note .preview')
+  await expect.poll(() => preview.textContent()).toBe(text)
+  await ben.sees('The editor has not loaded')
+  await preview.click()
+  const box = await preview.boundingBox()
+
+  losesEditor = false
+  await expect(ben.page.getByLabel('Note')).toBeFocused()
+  expect(await ben.page.getByLabel('Note').boundingBox()).toEqual(box)
+  await expect(ben.page.getByText('The editor has not loaded')).toBeHidden()
+  await ben.page.keyboard.type('Done')
+  await expect(ann.page.getByLabel('Note')).toContainText('indentedDone')
 })
