@@ -42,7 +42,7 @@ it.runIf(process.platform === 'linux')('the shell command deletes one room', asy
 })
 
 it.runIf(hasSqlite)('two servers share a table, which lists the copies in the order of arrival', async () => {
-  const { DatabaseSync } = process.getBuiltinModule('node:sqlite')
+  const { DatabaseSync } = Object(process.getBuiltinModule('node:sqlite'))
   const database = new DatabaseSync(':memory:')
   onTestFinished(() => database.close())
   const sql = async (text: string, ...values: (string | Uint8Array)[]) => database.prepare(text).all(...values)
