@@ -20,11 +20,14 @@ describe('[M5] heartbeats to a follower', () => {
     expect(lead(5_000, () => trip).map(({ electionTicks }) => electionTicks)).toEqual(Array(100).fill(150))
   })
 
-  it.each([3_000, Number.POSITIVE_INFINITY])('are rare at %d ms, and name a time-out that covers them', (trip) => {
+  it.each([
+    ['a slow one, and name a time-out that covers them', 3_000, [4_000]],
+    ['a frozen one, which gets the usual time-out again', Number.POSITIVE_INFINITY, [4_000, 150]],
+  ])('are rare to %s', (_, trip, timeOuts) => {
     const late = lead(12_000, () => trip).filter(({ at }) => at >= 2_000)
     expect(late.length).toBeGreaterThanOrEqual(20)
     expect(late.length).toBeLessThan(25)
-    expect(new Set(late.map(({ electionTicks }) => electionTicks))).toEqual(new Set([4_000]))
+    expect([...new Set(late.map(({ electionTicks }) => electionTicks))]).toEqual(timeOuts)
   })
 
   it('are as before one round trip after a gap', () => {

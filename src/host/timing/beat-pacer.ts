@@ -18,6 +18,8 @@ interface Follower {
   round: number | null
   askedAt: number
   sentAt: number
+  /** When its last answer came, or the first heartbeat was sent. */
+  heardAt: number
   /** How long the last awaited answer took, ms. */
   took: number
 }
@@ -29,19 +31,24 @@ export class BeatPacer {
   pace(beat: MessageOf<'heartbeat'>, now: number): MessageOf<'heartbeat'> | null {
     const { to, term, round } = beat
     const known = this.#followers.get(to)
-    const follower = known?.term === term ? known : { term, round: null, askedAt: now, sentAt: now, took: 0 }
+    const follower =
+      known?.term === term ? known : { term, round: null, askedAt: now, sentAt: now, heardAt: now, took: 0 }
     this.#followers.set(to, follower)
     const isAwaited = follower.round !== null
     if (!isAwaited) Object.assign(follower, { round, askedAt: now })
     const isLate = Math.max(follower.took, now - follower.askedAt) > Math.max(lateAfter, beat.electionTicks)
     if (isLate && isAwaited && now - follower.sentAt < pacedEvery) return null
     follower.sentAt = now
-    return isLate ? { ...beat, electionTicks: Math.max(beat.electionTicks, pacedTimeOut) } : beat
+    // A frozen follower keeps the last time-out that it was sent. If it is removed meanwhile, it waits that long after its thaw.
+    const isSlow = isLate && now - follower.heardAt < pacedTimeOut
+    return isSlow ? { ...beat, electionTicks: Math.max(beat.electionTicks, pacedTimeOut) } : beat
   }
 
   replied({ from, round }: MessageOf<'heartbeatReply'>, now: number): void {
     const follower = this.#followers.get(from)
-    if (follower && round >= (follower.round ?? Number.POSITIVE_INFINITY))
+    if (!follower) return
+    follower.heardAt = now
+    if (round >= (follower.round ?? Number.POSITIVE_INFINITY))
       Object.assign(follower, { round: null, took: now - follower.askedAt })
   }
 
