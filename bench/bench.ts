@@ -83,6 +83,7 @@ async function main(args: BenchArguments): Promise<void> {
       'download',
       'cold-start',
       'first-visit',
+      'traffic',
       'reload',
       'mailbox',
       'guests',
