@@ -10,6 +10,13 @@ import { originOf } from '../../machine/store/origins.js'
 import type { Entry } from '../../raft/entry.js'
 import type { Raft } from '../../raft/raft.js'
 import { clockCovers } from '../../shared/dots.js'
+import type { Lineage } from '../../storage/storage.js'
+
+/**
+ * A letter names the writes of so many entries around its fork. Before it, a leader has appended some seconds of its own
+ * typing behind the write of the absent peer. After it, the writes that were under way come first.
+ */
+const forkEntries = { before: 64, after: 8 } as const
 
 /** The `numbers` of an ended store. `machine` has applied all of `log`. */
 export function numbersIn(log: readonly Entry[], { store }: MachineState, partsAt: number): Map<string, NumberedWrite> {
@@ -20,6 +27,19 @@ export function numbersIn(log: readonly Entry[], { store }: MachineState, partsA
     if (session < partsAt && entry.index <= revision) numbers.set(key, [session, number, entry.index === revision])
   }
   return numbers
+}
+
+/** The `numbers` of the writes that may have been under way at a history's last fork, for its letters. */
+export function numbersAtFork(
+  raft: Pick<Raft, 'entriesAfter' | 'status'>,
+  machine: MachineState,
+  { foundation }: Lineage,
+): [key: string, NumberedWrite][] {
+  if (!foundation) return []
+  const { index } = foundation
+  const from = Math.max(raft.status().firstIndex - 1, index - forkEntries.before)
+  const entries = raft.entriesAfter(from).filter((entry) => entry.index <= index + forkEntries.after)
+  return [...numbersIn(entries, machine, index + 1)]
 }
 
 /** If one session has written a key in both histories, the result's dots say which write has replaced the other. */

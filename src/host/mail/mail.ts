@@ -3,7 +3,7 @@
  * its work ends for it. Each other letter is carried as the store of an ended history is (N4). It is part of the late code.
  */
 import type { MailAnswers, MailCall } from '../../contract/mail.js'
-import type { Tie, UnmergedRecord } from '../../contract/merges.js'
+import type { EndedStore, NumberedWrite, Tie, UnmergedRecord } from '../../contract/merges.js'
 import type { Reply } from '../../contract/messages.js'
 import type { WaitingWork } from '../../contract/waiting-work.js'
 import { barrier } from '../../machine/barrier/barrier.js'
@@ -14,6 +14,7 @@ import { decodeMachine, encodeMachine, type MachineState } from '../../machine/m
 import { isHolding } from '../../machine/session/view.js'
 import type { Session } from '../../machine/state.js'
 import { lastChange } from '../../machine/store/origins.js'
+import { votersOf } from '../../raft/configuration.js'
 import type { Entry, EntryId } from '../../raft/entry.js'
 import { quorumValue } from '../../raft/quorum.js'
 import type { Dot } from '../../replica/batch.js'
@@ -29,6 +30,7 @@ import type { Lineage } from '../../storage/storage.js'
 import { savedStateOf } from '../carry/ended-store.js'
 import { Judge } from '../carry/judge.js'
 import { newest } from '../carry/listing.js'
+import { numbersAtFork } from '../carry/repeats.js'
 import { endedStoreOf, withRounds } from '../carry/taken-along.js'
 import { tiesToKeep } from '../carry/ties.js'
 import { hasNews, holdsUpPhase } from '../carry/votes.js'
@@ -59,6 +61,8 @@ export interface Letter {
   readonly variables: Uint8Array
   /** The games of ended histories. Only a page that opens a game can merge them, so they travel on until one does (G6). */
   readonly games: readonly UnmergedRecord[]
+  /** See `numbersAtFork`. Absent if there are none, or if release 0.13.0 has written the letter. */
+  readonly numbers?: readonly (readonly [key: string, NumberedWrite])[]
 }
 
 interface Taken extends Letter {
@@ -192,11 +196,14 @@ export class Mail {
     this.#logged = undefined
     if (!merges) return
     const games = letters.flatMap((letter) => letter.games)
-    const stores = letters.flatMap((one) => {
+    const stores = letters.flatMap((one): EndedStore | [] => {
       const isOwn = sameLineage(one.lineage, lineage) || descends(machine, one.machine)
       const store = !isOwn && endedStoreOf(one.machine, one.lineage, one.ties)
       if (!store) return []
-      if (heads.includes(one) && !contains(machine, one.machine)) return store
+      if (heads.includes(one) && !contains(machine, one.machine)) {
+        const at = this.#partsAt(machine, lineage, one)
+        return { ...store, numbers: new Map(one.numbers?.filter(([, [session]]) => session < at)) }
+      }
       // A receipt says nothing of games, which may be on the disk of an absent carrier. The last batch lists them.
       const { left } = new Judge(store, machine, merges.current).batch(machine, Number.POSITIVE_INFINITY, () => null)
       games.push(...left.filter(isGame))
@@ -381,6 +388,9 @@ export class Mail {
     const mayCarry = !(lookout?.isLooking && pageSide.page.pending > 0)
     if (!isEmpty && (this.#placeOf(best) > 0 || (mayCarry && this.#fits(best, own)))) return false
     if (!mayFork) return true
+    // X10: the last write of a draft waits only for the disk, and would have an unknown outcome if the history ended now.
+    const leadsAlone = raft.role === 'leader' && votersOf(raft.configuration).length === 1
+    if (this.witness === 'returning' && leadsAlone && context.machine.appliedIndex < raft.lastIndex) return true
     // Two peers with logs become strangers by a fork, and wait for their merge. Two without one would both be ready.
     if (isEmpty && pages.some(({ peerId, founded }) => founded || peerId < self.peerId)) {
       this.#rivalUntil ??= now.monotonic + rivalWithin
@@ -417,12 +427,14 @@ export class Mail {
     // The copy's generation would put this history in the lead.
     if (this.#superior || this.#lags) return 'behind'
     const delta = deltaFor(replica, firstOutline(emptyReplica()))
+    const numbers = numbersAtFork(log.raft, machine, lineage)
     const letter: Letter = {
       lineage,
       data: encodeMachine(machine),
       ties: tiesToKeep([...(options.merges?.current.ties ?? []), ...log.stateMachine.ties]),
       variables: encodeMessage({ type: 'delta', delta }).slice(),
       games,
+      ...(numbers.length > 0 && { numbers }),
     }
     const last = this.#written
     const since = last && index > last.index ? log.raft.entriesAfter(last.index) : []
