@@ -204,10 +204,16 @@ describe('reference/failures.md: writes of a page that is cut off', () => {
       await network.advance(absence)
       await ann.set('seat', 'ann')
       expect(call).toEqual({})
+      // A page that wakes and hears no leader for 3 s goes on from the box, which is "another history".
+      let hasMerged = false
+      cat.room.addEventListener('reset', () => {
+        hasMerged = fault === 'sleeps'
+      })
       ether.heal()
       end()
       await until(() => call.at)
-      expect([call.error ?? call.value, await cat.store()]).toEqual([true, { seat: 'ann' }])
+      const outcome = hasMerged ? expect.objectContaining({ code: 'outcome-unknown' }) : true
+      expect([call.error ?? call.value, await cat.store()]).toEqual([outcome, { seat: 'ann' }])
     },
   )
 
