@@ -25,6 +25,8 @@ const animals = (
 ).split(' ')
 /** Other peers declare their names themselves; a longer one is not shown, characters. */
 const nameMax = 40
+/** The most draws of a name that no other tab has. One in 1,600 meets that of a given tab, so this is ample. */
+const drawsMax = 10
 const storageKey = 'comity-demo:name'
 const browserKey = 'comity-demo:browser'
 
@@ -61,9 +63,10 @@ export function nameIn(user: string): string {
 
 async function claimAny(known: readonly (Person | null)[]): Promise<Person> {
   for (const person of known) if (person && (await claimName(person.name))) return person
-  const person = { name: `${any(manners)} ${any(animals)}` }
-  await claimName(person.name)
-  return person
+  for (let draw = 1; ; draw++) {
+    const person = { name: `${any(manners)} ${any(animals)}` }
+    if ((await claimName(person.name)) || draw === drawsMax) return person
+  }
 }
 
 /** False if another tab of this browser has the name. */
