@@ -3,7 +3,8 @@ import { onTestFinished, vi } from 'vitest'
 import type { JoinOptions } from '../client/options.js'
 import { createSecret } from '../client/secret.js'
 import { doublesOf } from '../testing/doubles.js'
-import { createNetwork, type NetworkOptions } from '../testing/index.js'
+import type { NetworkOptions } from '../testing/index.js'
+import { createRepeatingNetwork } from '../testing/test-repeating.js'
 import { type MailboxStorage, mailbox, observeMailbox } from './index.js'
 
 /** One box that a test can read and change. */
@@ -56,7 +57,7 @@ export async function planTrip(
   options: NetworkOptions = {},
   usual: JoinOptions = {},
 ) {
-  const network = createNetwork({ latency: 10, ...options })
+  const network = createRepeatingNetwork({ latency: 10, ...options })
   const secret = await createSecret('trip')
   const warnings: string[] = []
   const warn = vi.spyOn(console, 'warn').mockImplementation((text) => warnings.push(text))

@@ -30,6 +30,8 @@ export class Doubles implements Surroundings, PageSurroundings {
   readonly guests: SimGuests
   /** Whether the disks of later pages keep Yjs documents. */
   keepsDocuments = false
+  /** With false, virtual time passes only by `advance` and `settle`. */
+  followsRealTime = true
   warn: (text: string) => void = (text) => console.warn(text)
   /** The ids of browsers, by their names. */
   readonly browsers: Map<string, string> = new Map()

@@ -1,5 +1,5 @@
 /** The longest time that a test can skip or freeze at once, ms: a day, which takes minutes to simulate. */
-const durationMax = 86_400_000
+export const durationMax = 86_400_000
 
 /** Throws a `TypeError` or a `RangeError` unless the value is a number of ms from 0 to `max`. */
 export function checkDuration(value: unknown, path: string, max: number = durationMax): number {

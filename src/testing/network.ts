@@ -93,6 +93,7 @@ class MemoryNetwork implements TestNetwork {
     this.#doubles = new Doubles(this.#world, latency, Date.now() - epoch, this)
     this.#time = new VirtualTime(
       this.#world,
+      () => this.#doubles.followsRealTime,
       () => [...this.#doubles.rooms.values()].some(({ hasNewcomer }) => hasNewcomer),
       // The test may be waiting for a call that can no longer settle.
       (error) => console.error('comity: the test network has stopped.', error),

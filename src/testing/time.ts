@@ -16,6 +16,7 @@ const realNow = realClock.now.bind(realClock)
 
 export class VirtualTime {
   readonly #world: World
+  readonly #follows: () => boolean
   readonly #isHurried: () => boolean
   readonly #onError: (error: unknown) => void
   /** Settles after the last run that was asked for. Runs of the world must not overlap. */
@@ -24,11 +25,12 @@ export class VirtualTime {
   #isStopped = false
 
   /**
-   * While `isHurried`, time passes as fast as it can. `onError` is called once if the world fails.
-   * Time stands still after that.
+   * Time passes by itself only while `follows`, and while `isHurried` as fast as it can. `onError` is called once if the
+   * world fails. Time stands still after that.
    */
-  constructor(world: World, isHurried: () => boolean, onError: (error: unknown) => void) {
+  constructor(world: World, follows: () => boolean, isHurried: () => boolean, onError: (error: unknown) => void) {
     this.#world = world
+    this.#follows = follows
     this.#isHurried = isHurried
     this.#onError = onError
     world.check(runFakedMicrotasks)
@@ -61,6 +63,7 @@ export class VirtualTime {
   #follow(since: number): void {
     if (this.#isStopped) return
     this.#timer = setTimeout(() => {
+      if (!this.#follows()) return
       const now = realNow()
       this.#step(Math.min(stepMax, now - since)).then(() => this.#follow(now), this.#onError)
     }, stepEvery)

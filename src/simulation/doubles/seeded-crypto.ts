@@ -13,3 +13,13 @@ export function seedCrypto(prng: Prng): () => void {
   Object.defineProperty(crypto, 'getRandomValues', { value, configurable: true })
   return () => Reflect.deleteProperty(crypto, 'getRandomValues')
 }
+
+/** Secrets and nonces, and the keys of bookings. */
+export function seedRandomness(prng: Prng): () => void {
+  const restore = seedCrypto(prng)
+  Object.defineProperty(crypto, 'randomUUID', { value: () => prng.text(36), configurable: true })
+  return () => {
+    restore()
+    Reflect.deleteProperty(crypto, 'randomUUID')
+  }
+}

@@ -1,8 +1,7 @@
 /** One day of people with phones, in a room with a mailbox. Its seed decides everything. */
 import { createSecret, type JoinOptions, type Room } from '../../../src/index.js'
 import { type Mailbox, mailbox } from '../../../src/mailbox/index.js'
-import type { Prng } from '../../../src/simulation/doubles/prng.js'
-import { seedCrypto } from '../../../src/simulation/doubles/seeded-crypto.js'
+import { seedRandomness } from '../../../src/simulation/doubles/seeded-crypto.js'
 import { useSmallLayers } from '../../../src/simulation/doubles/small-layers.js'
 import { Trace } from '../../../src/simulation/doubles/trace.js'
 import { World } from '../../../src/simulation/doubles/world.js'
@@ -130,15 +129,5 @@ function resultOf({ judge, story, figures, world }: Town, command: string): DayR
       ...figures.counts,
     },
     hash: world.trace.hash,
-  }
-}
-
-/** Secrets and nonces, and the keys of bookings. */
-function seedRandomness(prng: Prng): () => void {
-  const restore = seedCrypto(prng)
-  Object.defineProperty(crypto, 'randomUUID', { value: () => prng.text(36), configurable: true })
-  return () => {
-    restore()
-    Reflect.deleteProperty(crypto, 'randomUUID')
   }
 }
