@@ -1,5 +1,4 @@
 /** A test network whose run follows from the test's name and `COMITY_SEED`, and not from the speed of the machine. */
-import { appendFileSync } from 'node:fs'
 import process from 'node:process'
 import { setTimeout } from 'node:timers/promises'
 import { expect, onTestFinished } from 'vitest'
@@ -16,13 +15,16 @@ const driftMax = 1
 
 /** The draws of the present test, which all its networks share. */
 let draws: Prng | undefined
+/** The calls of WebCrypto that are under way. They take real time, in which no virtual time may pass by itself. */
+const working = new Set<Promise<unknown>>()
 
 /**
- * Seeds `crypto` until the test ends. Virtual time does not follow real time. It passes by `advance` and `settle`, and in
- * equal steps while the test waits for anything else.
+ * Seeds `crypto` until the test ends. The pages' clocks do not start from the machine's. Virtual time passes by `advance`
+ * and `settle`, and in equal steps while the test waits for anything but WebCrypto.
  */
 export function createRepeatingNetwork(options: NetworkOptions): TestNetwork {
-  const drift = drawsOfTest().fork('drift')
+  draws ??= seedTest()
+  const drift = draws.fork('drift')
   const network = createNetwork(options)
   const doubles = doublesOf(network)
   const advance = network.advance.bind(network)
@@ -48,23 +50,17 @@ export function createRepeatingNetwork(options: NetworkOptions): TestNetwork {
     }
   }
 
-  const name = expect.getState().currentTestName
   onTestFinished(() => {
     isOver = true
-    if (process.env['HASHES']) appendFileSync(process.env['HASHES'], `${name} ${doubles.world.trace.hash}\n`)
   })
   // `close` reports a failure of the world.
   stepWhileIdle().catch(() => {})
   return network
 }
 
-/** The calls of WebCrypto that are under way. They take real time. */
-const working = new Set<Promise<unknown>>()
-
-function drawsOfTest(): Prng {
-  if (draws) return draws
-  draws = new Prng(`${process.env['COMITY_SEED']} ${expect.getState().currentTestName}`)
-  const restore = seedRandomness(draws.fork('crypto'))
+function seedTest(): Prng {
+  const prng = new Prng(`${process.env['COMITY_SEED']} ${expect.getState().currentTestName}`)
+  const restore = seedRandomness(prng.fork('crypto'))
   const { subtle } = crypto
   const calls = ['importKey', 'deriveBits', 'digest', 'encrypt', 'decrypt'] as const
   for (const call of calls) {
@@ -81,5 +77,5 @@ function drawsOfTest(): Prng {
     restore()
     for (const call of calls) Reflect.deleteProperty(subtle, call)
   })
-  return draws
+  return prng
 }
