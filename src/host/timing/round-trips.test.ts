@@ -23,7 +23,8 @@ function pinged(): RoundTrips {
 
 it('[M5] knows a slow link before its first late answer, and until a prompt one', () => {
   const trips = pinged()
-  for (const now of [2_500, 3_000]) trips.heard('bob', now)
+  trips.heard('bob', 2_500)
+  trips.review(3_000)
   expect([trips.lag('bob'), trips.need('bob')]).toEqual([2_000, 6_000])
   trips.answered('bob', 'ping', 1_000, 4_000)
   expect(trips.lag('bob')).toBe(2_000)
@@ -32,10 +33,22 @@ it('[M5] knows a slow link before its first late answer, and until a prompt one'
   expect(trips.need('bob')).toBeLessThan(300)
 })
 
+it('[M5] knows a slow link by one burst after a silence, also if the pong is not late yet', () => {
+  const trips = pinged()
+  for (const now of [100, 1_600]) trips.heard('bob', now)
+  trips.review(2_000)
+  expect(trips.lag('bob')).toBe(0)
+  trips.review(2_500)
+  expect(trips.lag('bob')).toBe(1_500)
+})
+
 it('[M5] does not take a peer that thaws for a slow link', () => {
   const trips = pinged()
+  trips.review(3_990)
   for (const now of [4_000, 4_010, 4_020]) trips.heard('bob', now)
+  trips.review(4_020)
   trips.answered('bob', 'ping', 1_000, 4_020)
+  trips.review(5_000)
   expect(trips.lag('bob')).toBe(0)
   expect(trips.need('bob')).toBeLessThan(300)
 })

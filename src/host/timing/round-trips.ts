@@ -21,7 +21,7 @@ interface Timed {
   readonly key: number
   readonly at: number
   heardAt: number
-  /** When the peer was first heard although the answer was late. */
+  /** When the peer was first heard while the answer was late, or after a silence of that length. */
   lateAt?: number
 }
 
@@ -43,6 +43,7 @@ export class RoundTrips {
   readonly #timed = new Map<PeerId, Map<Kind, Timed>>()
   readonly #estimates = new Map<PeerId, Estimate>()
   readonly #lags = new Map<PeerId, number>()
+  readonly #heardAt = new Map<PeerId, number>()
 
   /** A message of that kind is sent. `key` grows with each. */
   sent(peerId: PeerId, kind: Kind, key: number, now: number): void {
@@ -55,13 +56,20 @@ export class RoundTrips {
     this.#timed.set(peerId, timed)
   }
 
-  /** A frame has come. A peer that keeps sending while its pong is late is not frozen, so its link is slow. */
+  /** A frame has come. */
   heard(peerId: PeerId, now: number): void {
     const ping = this.#timed.get(peerId)?.get('ping')
-    if (!ping || now - ping.at < lateAfter) return
-    ping.lateAt ??= now
-    if (now - ping.lateAt > thawWithin)
-      this.#lags.set(peerId, Math.min(sampleMax, Math.max(this.lag(peerId), now - ping.at)))
+    if (ping && now - Math.min(ping.at, this.#heardAt.get(peerId) ?? now) >= lateAfter) ping.lateAt ??= now
+    this.#heardAt.set(peerId, now)
+  }
+
+  /** A peer that still owes its late pong after `lateAt` has not just thawed. So its link is slow. */
+  review(now: number): void {
+    for (const [peerId, timed] of this.#timed) {
+      const { at = now, lateAt = now } = timed.get('ping') ?? {}
+      if (now - lateAt > thawWithin && now - at >= lateAfter)
+        this.#lags.set(peerId, Math.min(sampleMax, Math.max(this.lag(peerId), now - at)))
+    }
   }
 
   /** The message with that key, or a later one, was answered. */
@@ -89,6 +97,7 @@ export class RoundTrips {
     this.#timed.delete(peerId)
     this.#estimates.delete(peerId)
     this.#lags.delete(peerId)
+    this.#heardAt.delete(peerId)
   }
 
   /**

@@ -84,6 +84,7 @@ export class HostTiming {
     }
     if (this.#now - this.#reviewedAt >= reviewEvery) {
       this.#reviewedAt = this.#now
+      this.trips.review(this.#now)
       this.#awake = this.#timeOuts.timing(this.#timing, raft.configuration, this.#now, leader)
     }
     this.idle.review(this.#awake.electionTicksMax)
