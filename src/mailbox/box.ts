@@ -395,7 +395,7 @@ export class Box {
 
   async #download(id: string): Promise<Opened | Flaw> {
     const bytes = await this.#ground.storage.get(this.#name, id)
-    if (!bytes) throw new MailboxError('unreachable', 'the box lists a copy that it does not have')
+    if (!bytes) throw new MailboxError('unreachable', 'a listed copy was gone before this page could load it')
     const one = await this.#packer.open(bytes, id)
     if (typeof one === 'object') this.#opened.set(id, one)
     return one

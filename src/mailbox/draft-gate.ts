@@ -82,6 +82,11 @@ export class DraftGate implements Gate {
     return !this.isLifted && ((this.#deciding > 0 && runs()) || connection.requests.some(isAtStake))
   }
 
+  /** True while a host has a decision of this page, and has not answered. */
+  get isDeciding(): boolean {
+    return this.#deciding > 0
+  }
+
   /** True while a call waits here. */
   get isWaiting(): boolean {
     return this.#held.length > 0

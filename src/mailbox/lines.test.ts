@@ -41,12 +41,13 @@ async function pair(seed: string) {
 describe('[X10] a line gets slow', () => {
   const jumps = [600, 0, 300].flatMap((after) =>
     [['ann'], ['ben'], ['ann', 'ben']].flatMap((slow) =>
-      (['ann', 'ben'] as const).map((name) => [name, slow, after] as const),
+      (['ann', 'ben'] as const).map((name) => [name, slow, 3_000, after] as const),
     ),
   )
-  it.each(everyNth(jumps, 11))(
-    '%s keeps her lock if the round trip of %j jumps to 3 s, %i ms after a write',
-    async (name, slow, after) => {
+  // In the last case signaling's pong comes after the follower has missed its leader for 1.5 s.
+  it.each([...everyNth(jumps, 11), ['ann', ['ben'], 3_200, 0] as const])(
+    '%s keeps her lock if the round trip of %j jumps to %i ms, %i ms after a write',
+    async (name, slow, tripMs, after) => {
       const trip = await pair(`jump ${after}`)
       const { ann, ben, network, doubles, done, slowDown, writeFor } = trip
       const lock = await done(trip[name].room.locks.acquire('plan'))
@@ -54,7 +55,7 @@ describe('[X10] a line gets slow', () => {
       for (const { room } of [ann, ben]) room.addEventListener('reset', ({ detail }) => resets.push(detail.cause))
       const writes = writeFor(30_000)
       await network.advance(2_000 + after)
-      for (const one of slow) slowDown(one, 3_000)
+      for (const one of slow) slowDown(one, tripMs)
       // The worst case of a link that takes the delay for a loss: each side sends once in a round trip.
       const [{ ether } = expect.unreachable()] = doubles.rooms.values()
       const sendInBursts = (from: string, to: string): void => {
@@ -117,4 +118,24 @@ describe('[X10] a page dials again', () => {
     await network.advance(30_000)
     expect(await written).toBe(1)
   })
+})
+
+it('[X10] a page that returns to its leader writes on, although each copy is replaced before it can load it', async () => {
+  const { ann, ben, network, doubles, done, until, writeFor } = await pair('chase')
+  const [{ ether } = expect.unreachable()] = doubles.rooms.values()
+  const line = doubles.internet.device(doubles.idOf('ben'))
+  await done(ben.room.locks.acquire('plan'))
+  doubles.mailbox.delay = () => 1_500
+  const writes = writeFor(30_000)
+  await network.advance(4_000)
+  // Ben is cut off, and signaling returns before the link does. So a visit begins.
+  ether.block(ann.room.peerId, ben.room.peerId, false)
+  line.lag = 1_400
+  await until(() => doubles.seats().at(-1)?.peer.connection.status?.isLooking)
+  line.lag = 0
+  ether.heal()
+  await network.advance(25_000)
+  const { rejected, longest } = await done(writes)
+  expect(rejected).toEqual([])
+  expect(longest).toBeLessThan(8_000)
 })

@@ -31,6 +31,8 @@ const pingEvery = 2_000
 const redialEvery = 400
 /** A refused fork is tried again after this share of the wait so far, since each try sends probes; and within these ms. */
 const retry = { share: 0.1, least: 100, most: 5_000 } as const
+/** A visit waits this long for the leader that may know a decision's outcome, ms: a dead link's end, a dial, and an admission. */
+const leaderWithin = 8_000
 
 const never = Number.POSITIVE_INFINITY
 const ignore = (): void => {}
@@ -54,6 +56,7 @@ export class Witness {
   /** Since when the room has no quorum, and the page hears no majority either. */
   #unheardAt = never
   #triedSince = never
+  #begunAt = 0
   #retryAt = 0
   #pingAt = 0
   #wasReady = false
@@ -103,12 +106,13 @@ export class Witness {
     return this.#state === 'cut-off'
   }
 
-  /** As in `VisitFacts`. After a gap, the link to the leader can be the last one that works again. */
+  /** As in `VisitFacts`. After a gap or a sleep, the link to the leader can be the last one that works again. */
   get awaitsLeader(): boolean {
     const { shown } = this.#parts.surroundings()
     const isHere = ({ peerId, role, connected }: MemberRecord): boolean =>
       role === 'voter' && connected && shown.includes(peerId)
-    return this.#gate.keepsLease && this.#abroad.some(isHere)
+    const awaitsAnswer = this.#gate.isDeciding && this.#now < this.#begunAt + leaderWithin
+    return (this.#gate.keepsLease || awaitsAnswer) && this.#abroad.some(isHere)
   }
 
   /** As in `OpenMailbox`. */
@@ -118,6 +122,7 @@ export class Witness {
 
   /** A visit has begun: with a new host, after a sleep, or after signaling's return. */
   begun(hasSlept?: boolean): void {
+    this.#begunAt = this.#now
     this.#lookLater()
     // The server's list is as new as its answer.
     if (hasSlept && this.#awaitsVisit) this.#start.answered()
@@ -210,6 +215,7 @@ export class Witness {
       link === 'broadcast' && !found.shown.includes(peerId)
     const hasCalls = connection.isWanted || connection.predictions.isWaiting || this.#gate.wantsDraft
     const voters = peer.members.filter(({ role }) => role === 'voter')
+    const isLed = company.some(({ peerId }) => peerId === status?.raftLeader)
     const needsDisk = peer.isIdle || (!connection.isVisible && connection.predictions.isWaiting)
     const isActive = !peer.isIdle && (connection.isVisible || connection.isWaiting)
     const isDialing = this.isCutOff && isActive && found.isAsking && !isAnswered
@@ -224,7 +230,7 @@ export class Witness {
       unheardAt: hearsMajority ? this.#lostAt : this.#unheardAt,
       isUnsure: Boolean(found.isUnsure),
       isVisit: connection.keepsCalls,
-      hasRead: !this.#awaitsVisit && (visit.stage === 'applied' || Boolean(error)),
+      hasRead: !this.#awaitsVisit && (visit.stage === 'applied' || Boolean(error) || isLed),
       hasCompany: company.length > 0,
       hasVoters: company.some(({ role }) => role === 'voter'),
       followsUnseenTab: isFirstOnline && company.length === 0 && found.others.some(isUnseenTab),

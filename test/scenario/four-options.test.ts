@@ -19,7 +19,7 @@ async function meet<const Names extends readonly string[]>(...names: Names) {
   for (const name of names) people.push(await trip.enter(name))
   await network.settle()
 
-  /** Resolves with the virtual ms that it took, with those that have passed in real time. */
+  /** Resolves with the virtual ms that it took, exactly. */
   async function timeUntil(holds: () => unknown): Promise<number> {
     const since = doubles.world.now
     await trip.until(holds)
@@ -204,16 +204,32 @@ describe('reference/failures.md: writes of a page that is cut off', () => {
       await network.advance(absence)
       await ann.set('seat', 'ann')
       expect(call).toEqual({})
-      // A page that wakes and hears no leader for 3 s goes on from the box, which is "another history".
-      let hasMerged = false
-      cat.room.addEventListener('reset', () => {
-        hasMerged = fault === 'sleeps'
-      })
       ether.heal()
       end()
       await until(() => call.at)
-      const outcome = hasMerged ? expect.objectContaining({ code: 'outcome-unknown' }) : true
-      expect([call.error ?? call.value, await cat.store()]).toEqual([outcome, { seat: 'ann' }])
+      expect([call.error ?? call.value, await cat.store()]).toEqual([true, { seat: 'ann' }])
+    },
+  )
+
+  it.each([2_950, 3_025, 3_100])(
+    'a page that wakes has that result if it reaches its leader after %i ms',
+    async (late) => {
+      const { people, begin, watch, network, doubles, until } = await three()
+      const [ann, , cat] = people
+      const { ether } = [...doubles.rooms.values()][0] ?? expect.fail()
+      const seat = ann.room.store.observe('seat')
+      ether.block(ann.room.peerId, cat.room.peerId, false)
+      const call = watch(cat.room.store.compareAndSet('seat', { revision: 0 }, 'cat'))
+      await until(() => seat.current?.value === 'cat')
+      const wake = begin('sleeps', cat)
+      await network.advance(absence)
+      await ann.set('seat', 'ann')
+      await ann.saved()
+      wake()
+      await network.advance(late)
+      ether.heal()
+      await until(() => call.at)
+      expect([call.error ?? call.value, await cat.store()]).toEqual([true, { seat: 'ann' }])
     },
   )
 

@@ -105,7 +105,7 @@ export interface VisitFacts {
   readonly isLast: boolean
   /** This browser has the room in one log, and the page has not asked for a fork in this visit. */
   readonly hasOnlyLog: boolean
-  /** A voter that signaling shows is connected, and a merge would end a hold or a decision whose lease still runs. */
+  /** A voter that signaling shows is connected, and a merge would end a hold whose lease still runs, or hide a decision's outcome. */
   readonly awaitsLeader?: boolean
 }
 
@@ -155,7 +155,7 @@ export interface WitnessFacts {
   readonly isReady: boolean
   /** The room was not ready yet in this visit, so `visitRules` and `waitRules` decide while signaling answers. */
   readonly isVisit: boolean
-  /** The room has what the box had at the start of this visit, or the box fails. */
+  /** The room has what the box had at the start of this visit, or the box fails, or a page of another browser leads. */
   readonly hasRead: boolean
   /** Since when the room has no quorum. Infinite while it has one. */
   readonly lostAt: number
