@@ -40,6 +40,11 @@ it('a new device restores what was deleted, from a version that no person has sa
   const ada = await people.open((await startWorkerd()).origin)
   await enterAs(ada, 'Ada')
   const invitation = ada.url()
+  // The page exports the room as found, once it is saved. That must not fall between the next writes, so a later export is awaited.
+  await openVersions(ada)
+  await expectPage(statusOf(ada)).toHaveText('Saved')
+  await ada.evaluate(() => room.export().then(() => {}))
+  await ada.getByRole('button', { name: 'Menu' }).press('Escape')
   await ada.getByLabel('Note').fill('Ship it')
   await ada.evaluate(() => Promise.all([room.store.set('day', 'Friday'), room.variable('mood').set('fine')]))
   await expectPage(statusOf(ada)).toHaveText('Saved')

@@ -92,11 +92,23 @@ async function picture(page: Page, name: string): Promise<void> {
   }
 }
 
+/**
+ * Whether the newest version has the word as a key, as a variable and as text. Then it deletes the older ones: a page
+ * that has just opened files the room, and that can fall between those three writes.
+ */
+async function keepIfWhole(word: string): Promise<boolean> {
+  const [newest, ...older] = await versions().list()
+  const content = newest ? new TextDecoder().decode(await versions().export(newest.id)) : ''
+  if (content.split(word).length <= 3) return false
+  await versions().delete(older.map(({ id }) => id))
+  return true
+}
+
 /** Ann's page files the good state by itself, and then the mistake. */
 async function makeMistake(): Promise<Page> {
   const ann = await visit(url, '<i>Ann</i>')
   await ann.evaluate((word) => replace(word), good)
-  await expect.poll(() => list(ann)).toHaveLength(1)
+  await expect.poll(() => ann.evaluate(keepIfWhole, good)).toBe(true)
   await ann.evaluate((word) => replace(word), junk)
   await expect.poll(() => list(ann)).toHaveLength(2)
   await expect(statusOf(ann)).toHaveText('Saved')
