@@ -189,21 +189,28 @@ describe('reference/failures.md: writes of a page that is cut off', () => {
   /** Longer than a lease, and than the removal of a silent member. */
   const absence = lease + 6_000
 
+  /** The room has applied Cat's write, and she has missed its answer and Ann's next write. */
+  async function missAnswer(fault: (typeof faults)[number]) {
+    const trip = await three()
+    const { people, begin, watch, network, doubles, until } = trip
+    const [ann, , cat] = people
+    const { ether } = [...doubles.rooms.values()][0] ?? expect.fail()
+    const seat = ann.room.store.observe('seat')
+    // Holds the leader's answer back until the fault begins.
+    ether.block(ann.room.peerId, cat.room.peerId, false)
+    const call = watch(cat.room.store.compareAndSet('seat', { revision: 0 }, 'cat'))
+    await until(() => seat.current?.value === 'cat')
+    const end = begin(fault, cat)
+    await network.advance(absence)
+    await ann.set('seat', 'ann')
+    expect(call).toEqual({})
+    return { ...trip, ann, cat, ether, call, end }
+  }
+
   it.each(faults)(
     'the room "has applied the write": it "resolves with the result of that time", in a page that %s',
     async (fault) => {
-      const { people, begin, watch, network, doubles, until } = await three()
-      const [ann, , cat] = people
-      const { ether } = [...doubles.rooms.values()][0] ?? expect.fail()
-      const seat = ann.room.store.observe('seat')
-      // Holds the leader's answer back until the fault begins.
-      ether.block(ann.room.peerId, cat.room.peerId, false)
-      const call = watch(cat.room.store.compareAndSet('seat', { revision: 0 }, 'cat'))
-      await until(() => seat.current?.value === 'cat')
-      const end = begin(fault, cat)
-      await network.advance(absence)
-      await ann.set('seat', 'ann')
-      expect(call).toEqual({})
+      const { cat, ether, call, end, until } = await missAnswer(fault)
       ether.heal()
       end()
       await until(() => call.at)
@@ -214,18 +221,9 @@ describe('reference/failures.md: writes of a page that is cut off', () => {
   it.each([2_950, 3_025, 3_100])(
     'a page that wakes has that result if it reaches its leader after %i ms',
     async (late) => {
-      const { people, begin, watch, network, doubles, until } = await three()
-      const [ann, , cat] = people
-      const { ether } = [...doubles.rooms.values()][0] ?? expect.fail()
-      const seat = ann.room.store.observe('seat')
-      ether.block(ann.room.peerId, cat.room.peerId, false)
-      const call = watch(cat.room.store.compareAndSet('seat', { revision: 0 }, 'cat'))
-      await until(() => seat.current?.value === 'cat')
-      const wake = begin('sleeps', cat)
-      await network.advance(absence)
-      await ann.set('seat', 'ann')
+      const { ann, cat, ether, call, end, network, until } = await missAnswer('sleeps')
       await ann.saved()
-      wake()
+      end()
       await network.advance(late)
       ether.heal()
       await until(() => call.at)
