@@ -25,8 +25,8 @@ export class VirtualTime {
   #isStopped = false
 
   /**
-   * Time passes by itself only while `follows`, and while `isHurried` as fast as it can. `onError` is called once if the
-   * world fails. Time stands still after that.
+   * Time passes by itself until `follows` returns false, and while `isHurried` as fast as it can. `onError` is called once
+   * if the world fails. Time stands still after that.
    */
   constructor(world: World, follows: () => boolean, isHurried: () => boolean, onError: (error: unknown) => void) {
     this.#world = world
