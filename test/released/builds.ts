@@ -30,6 +30,7 @@ export const releases = {
   '0.11.0': { commit: 'f41d03ae7c16807640795ef96f08c59c67c2bbd0', machineVersion: 7, wire: 7 },
   '0.12.0': { commit: 'b6e99acb404f060b176bd11632841f239850347d', machineVersion: 7, wire: 7 },
   '0.13.0': { commit: 'fbef7891879406060a01be3a4dd0480a07e8f539', machineVersion: 8, wire: 7 },
+  '0.14.0': { commit: '81a6370a57fdd8c1232d914931170541eab8fd6d', machineVersion: 8, wire: 7 },
 } as const
 
 export type Release = keyof typeof releases
