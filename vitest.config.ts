@@ -32,7 +32,10 @@ function findTests(pattern: RegExp): string[] {
 /** Tests that replace modules or spy on their exports, which only Vitest's own runner allows. */
 const mocking = findTests(/\bvi\.(mock|resetModules)\(|import \* as (\w+) from '\..*vi\.spyOn\(\2,/s)
 /** Tests that replace globals, or run in jsdom. They share nothing with others, which may have loaded the real ones. */
-const isolated = findTests(/\b(vi\.stubGlobal|useQuickTime|planVisits)\(|@vitest-environment/)
+const isolated = [
+  ...findTests(/\b(vi\.stubGlobal|useQuickTime|planVisits)\(|@vitest-environment/),
+  'test/released/stored-app.test.ts',
+]
 
 /** The settings of a project in which Node loads `src`, except for tests and their helpers: see `test/native.ts`. */
 const native = {

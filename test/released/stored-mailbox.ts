@@ -60,6 +60,15 @@ export function baseIn(copies: Copies): string {
 
 export const rules = { initial: [] as string[], reduce: (moves: string[], move: string) => [...moves, move] }
 
+/** A game of two moves. */
+export const shortRules = {
+  initial: [] as string[],
+  reduce(moves: string[], move: string): string[] {
+    if (moves.length === 2) throw new Error('the game is over')
+    return [...moves, move]
+  },
+}
+
 /** How long a step may take, virtual ms: several leases and elections. */
 const stepWithin = 60_000
 
@@ -71,10 +80,28 @@ interface TripOptions {
   readonly defaults?: '2027-01' | '2027-02'
 }
 
+/** An app's own storage. `copies` has the form of `Copies`, and `checkPut` refuses a `put` by throwing. */
+export function storageOf(copies: Map<string, string>, checkPut = (_bytes: Uint8Array): void => {}): MailboxStorage {
+  return {
+    list: async (box) =>
+      [...copies.keys()].flatMap((key) => (key.startsWith(`${box}/`) ? key.slice(box.length + 1) : [])),
+    get: async (box, id) => {
+      const text = copies.get(`${box}/${id}`)
+      return text === undefined ? undefined : new Uint8Array(Buffer.from(text, 'base64'))
+    },
+    put: async (box, id, bytes, replaces) => {
+      checkPut(bytes)
+      for (const old of replaces) copies.delete(`${box}/${old}`)
+      copies.set(`${box}/${id}`, Buffer.from(bytes).toString('base64'))
+    },
+  }
+}
+
 export class Trip {
   /** Runs before each `put`, and refuses it by throwing. */
   checkPut = (_bytes: Uint8Array): void => {}
   readonly network: TestNetwork
+  readonly storage: MailboxStorage
   readonly #copies: Map<string, string>
   readonly #code: PageCode
   readonly #secret: string | undefined
@@ -84,6 +111,7 @@ export class Trip {
     this.#defaults = defaults
     this.#code = code
     this.#copies = new Map(Object.entries(copies))
+    this.storage = storageOf(this.#copies, (bytes) => this.checkPut(bytes))
     this.#secret = secret
     this.network = code.createNetwork({ latency: 10, seed: `${seed} ${Object.keys(copies)}` })
   }
@@ -111,7 +139,7 @@ export class Trip {
       user,
       ...(this.#secret && { secret: this.#secret }),
     } as const
-    const room = await this.done(page.join('trip', { ...options, mailbox: this.#code.mailbox(this.#storage) }))
+    const room = await this.done(page.join('trip', { ...options, mailbox: this.#code.mailbox(this.storage) }))
     return { room, page }
   }
 
@@ -134,19 +162,5 @@ export class Trip {
       if (waited > stepWithin) throw new Error(`not within ${stepWithin} ms: ${holds}`)
       await this.network.advance(20)
     }
-  }
-
-  readonly #storage: MailboxStorage = {
-    list: async (box) =>
-      [...this.#copies.keys()].flatMap((key) => (key.startsWith(`${box}/`) ? key.slice(box.length + 1) : [])),
-    get: async (box, id) => {
-      const text = this.#copies.get(`${box}/${id}`)
-      return text === undefined ? undefined : new Uint8Array(Buffer.from(text, 'base64'))
-    },
-    put: async (box, id, bytes, replaces) => {
-      this.checkPut(bytes)
-      for (const old of replaces) this.#copies.delete(`${box}/${old}`)
-      this.#copies.set(`${box}/${id}`, Buffer.from(bytes).toString('base64'))
-    },
   }
 }

@@ -1,0 +1,77 @@
+/** The links, keys and names of a release's `openRoom` (`record-app.ts`), read by today's public calls. */
+import { readFileSync } from 'node:fs'
+import { gunzipSync } from 'node:zlib'
+import { describe, expect, it } from 'vitest'
+import { type AskName, inviteLink, observePeople, openRoom } from '../../src/app/index.js'
+import { planVisits } from '../../src/app/test-window.js'
+import { mailbox } from '../../src/mailbox/index.js'
+import type { RecordedApp, Texts } from './record-app.js'
+import { storageOf } from './stored-mailbox.js'
+
+const unasked: AskName = () => expect.fail('the page has asked for a name')
+
+describe.each(['0.14.0'])('`openRoom` of %s has left', (release) => {
+  const file = new URL(`app-${release}.json.gz`, import.meta.url)
+  const { copies, link, users, phone, tabs }: RecordedApp = JSON.parse(gunzipSync(readFileSync(file)).toString())
+
+  /** A new browser has those texts in its storages, and opens that address. */
+  async function open(url: string, askName: AskName, local: Texts = {}, session: Texts = {}) {
+    const { load, done, until } = await planVisits()
+    const tab = load('phone', url)
+    for (const [key, text] of Object.entries(local)) tab.localStorage.setItem(key, text)
+    for (const [key, text] of Object.entries(session)) tab.sessionStorage.setItem(key, text)
+    const room = await done(openRoom('trip', { askName, mailbox: mailbox(storageOf(new Map(Object.entries(copies)))) }))
+    return { ...tab, room, done, until, about: (await done(room.store.get('about')))?.value }
+  }
+
+  it.each([
+    ['#invite=SECRET', link],
+    ['#SECRET', link.replace('#invite=', '#')],
+  ])('a link %s to a room whose people have their names', async (_, url) => {
+    const { room, about, done } = await open(url, () => ({ user: users.Ben }))
+    expect([about, room.user]).toEqual(['shopping', users.Ben])
+    const [people, variables] = [observePeople(room), room.variables('')]
+    await done(Promise.all([people.loaded, variables.loaded]))
+    expect(Object.fromEntries([...people.current].map(([user, { name }]) => [name, user]))).toEqual(users)
+    expect([...variables.current]).toEqual([])
+  })
+
+  it('a list of rooms, whose latest the bare address opens, and whose titles the menu shows', async () => {
+    const { about, press, bar, until } = await open('/', () => ({ name: 'Anna' }), phone)
+    expect(about).toBe('camping')
+    await press('Menu')
+    await until(() => bar()?.textContent?.includes('Groceries'))
+    expect(bar()?.textContent).toContain('Tents')
+  })
+
+  it("the browser's person, with which a new tab follows the link", async () => {
+    const { about, room } = await open(link, unasked, phone)
+    expect([about, room.user]).toEqual(['shopping', users.Ann])
+  })
+
+  it.each(['Ann', 'Cat'] as const)(
+    "the room and the person of %s's tab, which come before the browser's",
+    async (name) => {
+      const { about, room } = await open('/', unasked, phone, tabs[name])
+      expect([about, room.user]).toEqual(['shopping', users[name]])
+    },
+  )
+
+  it('rows and keys that a visit keeps in their form, so a cached page still reads them', async () => {
+    const { localStorage, sessionStorage } = await open(link, unasked, phone, tabs.Cat)
+    const read = (text: string | null | undefined): unknown => (text?.startsWith('{') ? JSON.parse(text) : text)
+    for (const [key, text] of Object.entries(phone)) {
+      const [before, isOpened] = [read(text), key.endsWith(link.slice(-40))]
+      const expected = isOpened ? expect.objectContaining({ ...Object(before), openedAt: expect.any(Number) }) : before
+      expect(read(localStorage.getItem(key)), key).toEqual(expected)
+    }
+    expect({ ...sessionStorage }).toMatchObject(tabs.Cat)
+  })
+
+  it('the address #new, which makes a further room', async () => {
+    const { about, room, localStorage } = await open('/#new', () => ({ name: 'Ann' }), phone, tabs.Ann)
+    expect(about).toBeUndefined()
+    expect(Object.keys(phone).join()).not.toContain(inviteLink(room).slice(-40))
+    expect({ ...localStorage }).toMatchObject(phone)
+  })
+})
