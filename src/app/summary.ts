@@ -115,9 +115,11 @@ function causeOf(
 ): Cause | null {
   const isReady = room.status === 'ready'
   if (room.error) return 'failed'
+  const isOffline = globalThis.navigator?.onLine === false
+  // A waiting action would advise a person to go online, which she is.
+  if (!isOffline && error instanceof MailboxError && error.reason === 'unreachable') return 'noServer'
   if (why && isReady) return 'actionWaits'
-  if (globalThis.navigator?.onLine === false) return 'offline'
-  if (error instanceof MailboxError && error.reason === 'unreachable') return 'noServer'
+  if (isOffline) return 'offline'
   if (failure && !isReady) return 'searching'
   if (why?.reason === 'no-quorum') return 'noQuorum'
   if (why?.reason === 'no-member') return 'noMember'

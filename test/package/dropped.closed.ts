@@ -64,7 +64,7 @@ async function askForSeat(ann: Phone, ben: Phone): Promise<void> {
   // With this write her room is a draft, which is ready. So only the waiting call can give the reason.
   await ann.page.evaluate(() => room.store.set('draft', 1))
   // The waiting call is only in her page's memory.
-  await ann.sees('Saving… · An action waits for a connection')
+  await ann.sees('Saving… · The server does not answer')
   expect(await takeSeat(ben, 'Ben')).toBe(true)
   await isSaved(ben)
   expect(isAnswered).toBe(false)

@@ -132,7 +132,7 @@ it('without a server, an invited person can start a room again that has no membe
 
 it('with a server, one line follows offline work and a waiting call, each time', async () => {
   const { open, network, done } = await planVisits()
-  const { room, shows, setOnline } = await open('ann')
+  const { room, shows, status, setOnline } = await open('ann')
   for (const round of [1, 2]) {
     await shows('Saved')
     network.goOffline('ann')
@@ -148,7 +148,12 @@ it('with a server, one line follows offline work and a waiting call, each time',
   await shows('Saved')
   network.stopServer()
   await done(room.store.set('milk', 3))
-  await shows('Only on this device · The server does not answer, or this network blocks it')
+  const noServer = 'Only on this device · The server does not answer, or this network blocks it'
+  await shows(noServer)
+  // She is online, so the advice for a waiting action would not help.
+  room.locks.request('microphone', () => {}).catch(() => {})
+  await network.advance(10_000)
+  expect(status()).toBe(noServer)
 })
 
 it('with a server, the hint of a slow list ends with the wait', async () => {
