@@ -2,14 +2,9 @@ import { expect, it } from 'vitest'
 import { createSecret, RoomAuthError } from '../index.js'
 import { inviteLink, nameRoom, openRoom } from './index.js'
 import { listRooms } from './rooms.js'
-import { planVisits } from './test-window.js'
+import { blockedStorage, planVisits } from './test-window.js'
 
 const secretOf = (link: string) => link.slice(-40)
-const blocked = new Proxy({} as Storage, {
-  get() {
-    throw new DOMException('denied', 'SecurityError')
-  },
-})
 
 it('a first visit makes a room, and its link brings a second browser the work', async () => {
   const { open, done } = await planVisits()
@@ -31,7 +26,7 @@ it("without a link it opens the tab's room, else the latest, and leaves another 
   const second = await open('ann', '/#new')
   const latest = inviteLink(second.room)
   expect([latest === link, second.location.href]).toEqual([false, latest])
-  for (const anchor of ['#pricing', '#face', '#/settings', '#invite']) {
+  for (const anchor of ['#pricing', '#face', '#invite']) {
     const tab = await open('ann', `/${anchor}`)
     expect([inviteLink(tab.room), tab.location.hash]).toEqual([latest, anchor])
   }
@@ -74,13 +69,95 @@ it('says that a link is incomplete, opens no room, and still leads to other room
   }
 })
 
-it('reloads for the link of another room and for #new, and for no other anchor', async () => {
+it.each([
+  ['#/', '#/?invite=S'],
+  ['#!/plan', '#!/plan?invite=S'],
+  ['#/plan?invite=yes&day=2', '#/plan?invite=yes&day=2&invite=S'],
+  ['#/plan#monday', '#/plan?invite=S#monday'],
+])('puts the invite into the hash route %s', async (route, expected) => {
+  const { open } = await planVisits()
+  const { room, location } = await open('ann', `/${route}`)
+  expect(location.hash.replace(/[\da-f]{40}/, 'S')).toBe(expected)
+  expect(inviteLink(room)).toBe(location.href)
+})
+
+it.each([
+  ['#/plan?invite=S', '#/plan?invite=S'],
+  ['#/plan?invite=S&day=2', '#/plan?day=2&invite=S'],
+  ['#/plan?invite%3DS).', '#/plan?invite=S'],
+  ['#/plan%3Finvite%3DS', '#/plan?invite=S'],
+  ['#/plan#invite=S', '#/plan?invite=S'],
+  ['#tab=2&invite=S', '#tab=2&invite=S'],
+  ['#/invite=S', '#/invite=S'],
+])('finds the invite in %s', async (anchor, becomes) => {
   const { open, secret } = await planVisits()
-  const { room, location, setAnchor } = await open('ann')
-  for (const anchor of ['pricing', '', `invite=${secretOf(inviteLink(room))}.`]) setAnchor(anchor)
-  expect(location.reload).not.toHaveBeenCalled()
-  for (const anchor of ['new', `invite=${secret}`, secret]) setAnchor(anchor)
-  expect(location.reload).toHaveBeenCalledTimes(3)
+  const { location } = await open('ben', `/${anchor.replace('S', secret)}`)
+  expect(await listRooms('trip')).toMatchObject([{ secret, isOwn: false }])
+  expect(location.hash).toBe(becomes.replace('S', secret))
+})
+
+it.each(['/%23invite=S', '/plan?color=%23fff%23invite%3DS', '/%23/plan?invite=S#/'])(
+  'loads the real link for %s, and makes no room meanwhile',
+  async (address) => {
+    const { load, secret, network } = await planVisits()
+    const { location, localStorage } = load('ben', address.replace('S', secret))
+    void openRoom('trip')
+    await network.advance(1_000)
+    const real = address.replace('#/', '').replace(/%23(?!fff)/, '#')
+    expect(location.replace.mock.calls).toEqual([[`https://app.test${real.replace('S', secret)}`]])
+    expect(localStorage.length).toBe(0)
+  },
+)
+
+it('says that a room is new until its first write, also after a reload, and takes a link there', async () => {
+  const { open, link, secret, done, until } = await planVisits()
+  const first = await open('ann')
+  await first.shows('Saved')
+  await first.close()
+  const ann = await open('ann', first.location.href, {}, { sessionStorage: first.sessionStorage })
+  expect(ann.texts('.news > *')).toEqual(['This is a new room.', 'I have a link'])
+  await ann.press('I have a link')
+  ann.type('Paste a link', `https://app.test${link}`)
+  await ann.press('Open')
+  await until(() => ann.location.hash === `#invite=${secret}`)
+  await done(ann.room.store.set('milk', 1))
+  expect(ann.texts('.news > *, .panel *')).toEqual([])
+  const later = await open('ann', first.location.href, {}, { sessionStorage: first.sessionStorage })
+  expect(later.texts('.news > *')).toEqual([])
+})
+
+it('a name is no work, a second person ends the news, and an invited page has none', async () => {
+  const { beAsked, openAs, until } = await planVisits()
+  // The app ends during its first question, and starts again.
+  await (await beAsked('ann')).close()
+  const asked = await beAsked('ann')
+  expect(asked.texts('.news button')).toEqual(['I have a link'])
+  await asked.close()
+  const ann = await openAs('Ann', 'ann', '/#new')
+  await ann.shows('Saved')
+  expect(ann.texts('.news button')).toEqual(['I have a link'])
+  const ben = await beAsked('ben', ann.location.href)
+  expect(ben.texts('.news > *')).toEqual([])
+  ben.type('Your name', 'Ben')
+  await ben.press('Join')
+  await until(() => ann.texts('.news > *').length === 0)
+})
+
+it.each([
+  ['a row of its own', undefined, /^#invite=[\da-f]{40}$/],
+  ['#new where storage is blocked', blockedStorage, /^#new$/],
+])('"New room" leads to %s, which this browser founds', async (_, localStorage, anchor) => {
+  const { open, until } = await planVisits()
+  const storages = localStorage && { localStorage }
+  const first = await open('ann', '/', {}, storages)
+  const before = first.location.href
+  await first.press('Menu')
+  await first.press('New room')
+  await until(() => first.location.href !== before)
+  expect(first.location.hash).toMatch(anchor)
+  const next = await open('ann', first.location.href, {}, { ...storages, sessionStorage: first.sessionStorage })
+  await next.shows('Saved')
+  expect(next.texts('.news p')).toEqual(['This is a new room.'])
 })
 
 it('an invited page founds no second room', async () => {
@@ -113,7 +190,7 @@ it('with `secret` it leaves the address alone, and stores no secret', async () =
 
 it('works where storage is blocked', async () => {
   const { open, done } = await planVisits()
-  const storages = { localStorage: blocked, sessionStorage: blocked }
+  const storages = { localStorage: blockedStorage, sessionStorage: blockedStorage }
   const ann = await open('ann', '/', {}, storages)
   nameRoom(ann.room, 'Rome')
   await done(ann.room.store.set('milk', 1))

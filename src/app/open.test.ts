@@ -119,6 +119,10 @@ it('the bar stands in the element that the app names, in its words, and returns 
   const room = await done(openRoom('trip', { bar: header, words }))
   header.textContent = 'Trip'
   await shows('Gespeichert')
-  expect([texts('button'), texts('.people'), header.firstChild]).toEqual([['Invite', 'Menü'], ['Nur du'], bar()?.host])
+  expect([texts('.top button'), texts('.people'), header.firstChild]).toEqual([
+    ['Invite', 'Menü'],
+    ['Nur du'],
+    bar()?.host,
+  ])
   expect(observeSummary(room).current).toEqual({ text: 'Gespeichert', state: 'saved', cause: null })
 })

@@ -1,15 +1,13 @@
 /** `openRoom`: the calls of a page for one room share a visit, which ends when their last handle has left. */
 import { whenAborted } from '../client/aborted.js'
 import { typeOf } from '../client/arguments.js'
-import { installed, join } from '../client/join.js'
 import { checkRoomName } from '../client/options.js'
-import type { PageRooms } from '../client/page-rooms.js'
 import type { Room } from '../client/room.js'
 import type { DeclaredPresence, DeclaredState, Given } from '../shared/register.js'
 import type { Storable, Value } from '../shared/value.js'
-import { linkTo } from './address.js'
 import { type Opened, openedOf } from './opened.js'
 import { checkOptions, type Opening, type OpenRoomOptions } from './options.js'
+import { type Page, presentPage } from './page.js'
 import { findRoom, remember } from './rooms.js'
 import { Visit } from './visit.js'
 
@@ -18,21 +16,21 @@ const titleMax = 80
 
 interface Shared {
   readonly visit: Visit
-  /** The browser's page, or one of `comity/testing`. */
-  readonly page: Pick<PageRooms, 'join'>
+  readonly page: Page
   /** Undefined for the room of the address. */
   readonly secret: unknown
   /** The calls that are under way, and their handles that have not left. */
   uses: number
 }
 
-const ofBrowser = { join } as Pick<PageRooms, 'join'>
 const visits = /* @__PURE__ */ new Set<Shared>()
 
 /**
  * Opens the private room of the page's address, and shows the bar: the status, who is here, "Invite", and the questions
  * that only a person can answer. An address without an invite link opens this tab's room, else the browser's latest, else
- * a new one, and `#new` makes a new one. With the option `secret` the address is left alone.
+ * a new one, and `#new` makes a new one. While the room is open, an address that a router has stripped gets its invite
+ * back, and an address of another room reloads the page. With the option `secret` the address is left alone. An app with
+ * a page for each of several rooms calls `roomsOf`.
  *
  * The room has signaling and a mailbox at `options.server`. The call resolves at once, also offline, unless `askName` has
  * to ask. Each call gives a handle as `join` does. The calls for one room share the bar and the options of the first
@@ -48,7 +46,11 @@ export async function openRoom<P = DeclaredState, S = DeclaredPresence>(
   options?: OpenRoomOptions<Given<'state', P>> & { state?: Value | NoInfer<Storable<P>> | undefined },
 ): Promise<Room<P, S>> {
   checkRoomName(name)
-  const opening = checkOptions(options)
+  return openHandle(name, checkOptions(options))
+}
+
+/** `openRoom` with checked arguments. */
+export async function openHandle<P, S>(name: string, opening: Opening): Promise<Room<P, S>> {
   const { signal } = opening.join
   signal?.throwIfAborted()
   const shared = visitFor(name, opening)
@@ -72,13 +74,15 @@ export async function openRoom<P = DeclaredState, S = DeclaredPresence>(
     // With `until: 'ready'` the app's own handle can fail later than the visit's.
     if (shared.uses === 1 && !signal?.aborted && !shared.visit.hasFailed) shared.visit.fail(error)
     void release()
+    // The app goes on to another of its pages, where the bar must not tell of this room.
+    if (opening.invited && signal && shared.visit.hasFailed) whenAborted(signal, () => void end(shared))
     throw error
   }
 }
 
 function visitFor(name: string, opening: Opening): Shared {
-  const page = installed.at(-1) ?? ofBrowser
-  const { secret } = opening.join
+  const page = presentPage()
+  const secret = opening.invited?.secret ?? opening.join.secret
   if (secret === undefined && typeof location === 'undefined')
     throw new TypeError('options.secret: expected one from createSecret(), since there is no page with an address')
   for (const shared of visits) {
@@ -91,7 +95,7 @@ function visitFor(name: string, opening: Opening): Shared {
         `options.secret: expected one, since the address has the link of the room ${JSON.stringify(shared.visit.name)}`,
       )
   }
-  const shared = { visit: new Visit(name, opening, page.join), page, secret, uses: 0 }
+  const shared = { visit: new Visit(name, opening, page), page, secret, uses: 0 }
   visits.add(shared)
   return shared
 }
@@ -109,12 +113,12 @@ function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined):
 }
 
 /**
- * The link that lets another person into the room: the page's address with `#invite=SECRET`. If the app has passed its
- * own `secret`, it is the page's address as it is. Throws `TypeError` for anything but a result of `openRoom`.
+ * The link that lets another person into the room: the page's address with `#invite=SECRET`, or with `?invite=SECRET` in
+ * a hash router's route. For a room of `roomsOf` it comes from the option `link`. If the app has passed its own `secret`,
+ * it is the page's address as it is. Throws `TypeError` for anything but a result of `openRoom` or `rooms.open`.
  */
 export function inviteLink<P, S>(room: Room<P, S>): string {
-  const { linkedSecret } = checkOpened(room)
-  return linkedSecret ? linkTo(linkedSecret) : location.href
+  return checkOpened(room).link()
 }
 
 /**

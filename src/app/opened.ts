@@ -13,6 +13,8 @@ export interface Opened {
   readonly isOwn: boolean
   /** Undefined if the app has passed its own `secret`, and so has its own links. */
   readonly linkedSecret: string | undefined
+  /** The link that lets another person in. */
+  link(): string
 }
 
 const opened = /* @__PURE__ */ new WeakMap<EntryPeer, Opened>()

@@ -4,6 +4,7 @@ import type { JoinOptions } from '../client/options.js'
 import { mailbox } from '../mailbox/index.js'
 import type { DeclaredState } from '../shared/register.js'
 import type { VersionsOptions } from '../versions/index.js'
+import type { Listing } from './listing.js'
 import type { AskName } from './person.js'
 import type { VersionWords } from './versions/words.js'
 import { checkWords, type Words } from './words.js'
@@ -35,6 +36,8 @@ export interface OpenRoomOptions<P = DeclaredState> extends JoinOptions<P> {
 
 /** The checked options. */
 export interface Opening {
+  /** The room that `rooms.open` asks for. Its secret may be cut off. */
+  readonly invited?: Omit<Listing, 'present'> & { readonly secret: string }
   readonly askName: boolean | AskName
   readonly bar: boolean | Element
   readonly words: Words

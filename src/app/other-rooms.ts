@@ -4,8 +4,10 @@ import { forget } from '../client/join.js'
 import { roomAddress } from '../client/secret.js'
 import { hasUnsentWork, observeSaving } from '../mailbox/index.js'
 import type { AnyRoom } from './opened.js'
-import { forgetUser } from './person.js'
-import { findRoom, type KnownRoom, listRooms, unlist } from './rooms.js'
+import type { Opening } from './options.js'
+import { perPage, presentPage } from './page.js'
+import { forgetUser, readUser } from './person.js'
+import { findRoom, type KnownRoom, listRooms, tellOfList, unlist } from './rooms.js'
 
 /** The most rooms that are open only to send their work. Each has a worker, so 200 at once would stall the device. */
 const openAtOnce = 3
@@ -15,61 +17,83 @@ const firstTurn = 15_000
 /** `unfinished`: the rest needs a person, such as a conflict. Each is also the key of its text in `Words`. */
 export type Warning = 'unsent' | 'unfinished'
 
-export interface OtherRoomsOwner {
-  readonly name: string
-  readonly signal: AbortSignal
-  /** Without a mailbox there is no place to send to. */
-  readonly hasMailbox: boolean
-  readonly worker: (() => Worker) | undefined
-  /** The secret of the room that the page shows. */
-  present(): string | undefined
-  join(room: KnownRoom): Promise<AnyRoom>
-}
-
 interface Sender {
   readonly end: AbortController
   readonly left: Promise<void>
 }
+
+/** By the rooms' name. All visits and lists of a page share one, so that none opens a room that another one shows. */
+const ofPage = /* @__PURE__ */ perPage(() => new Map<string, OtherRooms>())
 
 export class OtherRooms {
   /** By secret. */
   readonly warnings = new Map<string, Warning>()
   /** Called when the warning of that room has changed. */
   onwarning: ((secret: string) => void) | undefined
-  readonly #owner: OtherRoomsOwner
+  readonly #name: string
+  readonly #page = presentPage()
+  readonly #end = new AbortController()
+  /** The options of the visits and lists that use this object. The rooms are opened with those of the last one. */
+  readonly #users = new Set<Opening>()
+  /** The visits that show a room. */
+  readonly #shown = new Set<{ readonly secret: string }>()
   /** The length of each waiting room's next turn, ms, by its secret and in the order of the turns. */
   readonly #turns = new Map<string, number>()
   readonly #senders = new Map<string, Sender>()
   #maySend = false
 
-  constructor(owner: OtherRoomsOwner) {
-    this.#owner = owner
-    owner.signal.addEventListener('abort', () => {
-      for (const { end } of this.#senders.values()) end.abort()
+  /** The caller uses the result until `signal` aborts, or else for the life of the page. */
+  static of(name: string, opening: Opening, signal?: AbortSignal): OtherRooms {
+    const all = ofPage()
+    const others = all.get(name) ?? new OtherRooms(name)
+    all.set(name, others)
+    others.#users.add(opening)
+    signal?.addEventListener('abort', () => {
+      others.#users.delete(opening)
+      if (others.#users.size > 0) return
+      all.delete(name)
+      others.#end.abort()
+      for (const { end } of others.#senders.values()) end.abort()
     })
+    return others
   }
 
-  /** The secret of the room that the page shows. */
-  present(): string | undefined {
-    return this.#owner.present()
+  private constructor(name: string) {
+    this.#name = name
+    const { signal } = this.#end
+    globalThis.addEventListener?.('online', () => this.#maySend && this.send().catch(console.warn), { signal })
   }
 
-  /** Finds the rooms with unsent work. */
-  async check(): Promise<void> {
-    const { name, hasMailbox, present, signal } = this.#owner
-    for (const { secret } of hasMailbox ? await listRooms(name) : []) {
-      if (signal.aborted) return
-      if (secret === present() || this.#senders.has(secret)) continue
+  /** A visit shows that room until `signal` aborts. Resolves when the room is no longer open to send its work. */
+  async show(secret: string, signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted()
+    const visit = { secret }
+    this.#shown.add(visit)
+    signal.addEventListener('abort', () => this.#shown.delete(visit))
+    // The person can finish it now, and what is left then deserves another turn.
+    if (this.warnings.has(secret)) this.warn(secret, 'unsent')
+    await this.#stop(secret)
+  }
+
+  /** Finds the rooms with unsent work, among all or only that one. Without a mailbox there is no place to send to. */
+  async check(only?: string): Promise<void> {
+    const name = this.#name
+    const isOpen = (secret: string): boolean =>
+      this.#senders.has(secret) || [...this.#shown].some((visit) => visit.secret === secret)
+    for (const { secret } of this.#options?.mailbox ? await listRooms(name) : []) {
+      // In a test, another page may have been installed meanwhile.
+      if (this.#end.signal.aborted || presentPage() !== this.#page) return
+      if ((only ?? secret) !== secret || isOpen(secret)) continue
       const isUnsent = await hasUnsentWork(name, { secret })
-      if (isUnsent === this.warnings.has(secret)) continue
-      if (isUnsent) this.#turns.set(secret, firstTurn)
+      if (isOpen(secret) || (isUnsent && this.warnings.get(secret) === 'unfinished')) continue
+      if (isUnsent) this.#turns.set(secret, this.#turns.get(secret) ?? firstTurn)
       else this.#turns.delete(secret)
-      this.#warn(secret, isUnsent ? 'unsent' : null)
+      this.warn(secret, isUnsent ? 'unsent' : null)
       this.#openNext()
     }
   }
 
-  /** The server answers, so it is worth a worker to open a room. */
+  /** From now on it is worth a worker to open a room, unless the browser is offline. */
   send(): Promise<void> {
     this.#maySend = true
     this.#openNext()
@@ -78,10 +102,8 @@ export class OtherRooms {
 
   /** Deletes this browser's copy of the room. Rejects as `forget` does, and then goes on sending. */
   async remove(secret: string, how: { ifSaved: true } | { acceptDataLoss: true }): Promise<void> {
-    const { name, worker } = this.#owner
-    const [sender, wasWaiting] = [this.#senders.get(secret), this.#turns.delete(secret)]
-    sender?.end.abort()
-    await sender?.left
+    const [name, worker, wasWaiting] = [this.#name, this.#options?.worker, this.#turns.has(secret)]
+    await this.#stop(secret)
     await forget(name, { secret, ...how, ...(worker && { worker }) }).catch((error: unknown) => {
       if (wasWaiting) this.#turns.set(secret, firstTurn)
       this.#openNext()
@@ -92,15 +114,29 @@ export class OtherRooms {
     forgetUser(await roomAddress(name, secret))
   }
 
-  #warn(secret: string, warning: Warning | null): void {
+  /** Null stands for a room whose work is all sent. */
+  warn(secret: string, warning: Warning | null): void {
+    if (warning === (this.warnings.get(secret) ?? null)) return
     if (warning) this.warnings.set(secret, warning)
     else this.warnings.delete(secret)
     this.onwarning?.(secret)
+    tellOfList()
+  }
+
+  get #options(): Opening['join'] | undefined {
+    return [...this.#users].at(-1)?.join
+  }
+
+  async #stop(secret: string): Promise<void> {
+    const sender = this.#senders.get(secret)
+    this.#turns.delete(secret)
+    sender?.end.abort()
+    await sender?.left
   }
 
   #openNext(): void {
     for (const [secret, turn] of this.#turns) {
-      if (!this.#maySend || this.#owner.signal.aborted || this.#senders.size >= openAtOnce) return
+      if (!this.#maySend || isOffline() || this.#end.signal.aborted || this.#senders.size >= openAtOnce) return
       const known = findRoom(secret)
       // Another tab may have removed the room meanwhile.
       if (!known) this.#turns.delete(secret)
@@ -120,11 +156,11 @@ export class OtherRooms {
   }
 
   async #takeTurn(known: KnownRoom, turn: number, end: AbortController): Promise<void> {
-    const room = await this.#owner.join(known)
+    const room = await this.#join(known)
     const { clock } = peerOf(room).connection
     const makeWay = (): void => {
       // Offline, the next room would fare no better.
-      if (globalThis.navigator?.onLine !== false && this.#turns.size > this.#senders.size) end.abort()
+      if (!isOffline() && this.#turns.size > this.#senders.size) end.abort()
       else timer = clock.after(turn, makeWay)
     }
     let timer = clock.after(turn, makeWay)
@@ -133,8 +169,19 @@ export class OtherRooms {
     await room.leave()
     if (!this.#turns.delete(known.secret)) return
     if (outcome === 'unsent') this.#turns.set(known.secret, 2 * turn)
-    else this.#warn(known.secret, outcome)
+    else this.warn(known.secret, outcome)
   }
+
+  async #join({ secret, isOwn }: KnownRoom): Promise<AnyRoom> {
+    const { signal: _ofCall, ...given } = this.#options ?? {}
+    const user = given.user ?? readUser(await roomAddress(this.#name, secret))
+    const quietly = { until: 'local', warnOfUnsaved: false, linger: 0, onWaiting() {} } as const
+    return this.#page.join(this.#name, { create: isOwn, ...given, secret, user, ...quietly })
+  }
+}
+
+function isOffline(): boolean {
+  return globalThis.navigator?.onLine === false
 }
 
 /** Resolves with the room's warning once nothing is left to send, or with `unsent` if `signal` aborts first. */

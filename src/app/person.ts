@@ -4,7 +4,7 @@
  */
 import { checkObject, checkText } from '../client/arguments.js'
 import { nameMax, type People } from './people.js'
-import { readText, writeText } from './texts.js'
+import { keepText, readText, writeText } from './texts.js'
 
 /** `name` for a person who is new to the room, or `user` for one of its people. */
 export type NameAnswer = { readonly name: string } | { readonly user: string }
@@ -15,15 +15,28 @@ export type AskName = (people: People) => NameAnswer | Promise<NameAnswer>
 /** `address` is the result of `roomAddress`, so these keys reveal no secret. */
 const keyOf = (address: string): string => `comity:user/${address}`
 
+/** In `localStorage`: the name that this browser's person has given last, in any room. */
+const nameKey = 'comity:name'
+
 /** Undefined stands for the browser's id. */
 export function readUser(address: string): string | undefined {
   return readText('sessionStorage', keyOf(address)) || readText('localStorage', keyOf(address)) || undefined
 }
 
 /** A tab that is another person keeps its choice to itself. Returns false if the storage has refused. */
-export function storeUser(address: string, user: string): boolean {
+export function storeUser(address: string, user: string, write: typeof keepText = writeText): boolean {
   const key = keyOf(address)
-  return writeText(readText('sessionStorage', key) ? 'sessionStorage' : 'localStorage', key, user)
+  return write(readText('sessionStorage', key) ? 'sessionStorage' : 'localStorage', key, user)
+}
+
+/** Empty if this browser has given no name. */
+export function readLastName(): string {
+  return readText('localStorage', nameKey) ?? ''
+}
+
+/** The name of a tab that is another person does not count. */
+export function storeLastName(address: string, name: string | undefined): void {
+  if (name && !readText('sessionStorage', keyOf(address))) keepText('localStorage', nameKey, name)
 }
 
 export function forgetUser(address: string): void {

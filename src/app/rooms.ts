@@ -4,8 +4,9 @@
  * room of another name. So a row is known by its form, and its secret tells to which name it belongs.
  */
 import { RoomAuthError } from '../client/errors.js'
-import { roomAddress } from '../client/secret.js'
-import { keysIn, readText, writeText } from './texts.js'
+import { createSecret, roomAddress } from '../client/secret.js'
+import { perPage } from './page.js'
+import { isStored, keepText, keysIn, readText, writeText } from './texts.js'
 
 /** A room that this browser has opened. Times are in ms since 1970. */
 export interface KnownRoom {
@@ -20,6 +21,16 @@ export interface KnownRoom {
 interface Row {
   readonly key: string
   readonly room: KnownRoom
+}
+
+/** Each is called when this page has changed the list, or what it knows of a room's unsent work. */
+export const listWatchers: () => Set<() => void> = /* @__PURE__ */ perPage(() => new Set())
+
+/** In `sessionStorage`: the secret of the room that this tab has made last, until that has work. */
+const newKey = 'comity:new'
+
+export function tellOfList(): void {
+  for (const tell of listWatchers()) tell()
 }
 
 /** The 40 digits of a valid secret. `join` also takes capitals, and ignores what mail programs append to a link. */
@@ -38,7 +49,7 @@ export function isSecretOf(name: string, secret: string): Promise<boolean> {
 
 /** The rooms of all names, the latest first. */
 export function allRooms(): KnownRoom[] {
-  return roomsOf(readRows(''))
+  return merge(readRows(''))
 }
 
 /** The rooms of that name, the latest first. */
@@ -49,7 +60,37 @@ export async function listRooms(name: string): Promise<KnownRoom[]> {
 }
 
 export function findRoom(secret: string): KnownRoom | undefined {
-  return roomsOf(readRows(secret))[0]
+  return merge(readRows(secret))[0]
+}
+
+/** `isOwn` counts only for a room that is new to the list. */
+export function listAsLatest(name: string, secret: string, isOwn = false): KnownRoom {
+  const now = Date.now()
+  const known = findRoom(secret) ?? { secret, title: '', isOwn, openedAt: now }
+  const room = { firstOpenedAt: known.openedAt, ...known, openedAt: now }
+  remember(name, room)
+  return room
+}
+
+/** Lists a new room as this browser's own. Its first `join` founds it. */
+export async function makeRoom(name: string): Promise<KnownRoom> {
+  const secret = await createSecret(name)
+  keepText('sessionStorage', newKey, secret)
+  return listAsLatest(name, secret, true)
+}
+
+/** True from `makeRoom` until `noteUsed`. */
+export function isJustMade(secret: string): boolean {
+  return readText('sessionStorage', newKey) === secret
+}
+
+export function noteUsed(secret: string): void {
+  if (isJustMade(secret)) writeText('sessionStorage', newKey, null)
+}
+
+/** False if the storage has refused the room's row, so that only this page knows it. */
+export function outlastsPage(secret: string): boolean {
+  return readRows(secret).some(({ key }) => isStored('localStorage', key))
 }
 
 /** Stores the room where its row is, or else under its name. */
@@ -57,12 +98,15 @@ export function remember(name: string, room: KnownRoom): void {
   const rows = readRows(room.secret)
   const prefix = rows[0] ? rows[0].key.slice(0, -rows[0].room.secret.length) : `${name}/`
   const key = prefix + room.secret
-  if (!writeText('localStorage', key, JSON.stringify(room))) return
-  for (const row of rows) if (row.key !== key) writeText('localStorage', row.key, null)
+  if (keepText('localStorage', key, JSON.stringify(room)))
+    for (const row of rows) if (row.key !== key) writeText('localStorage', row.key, null)
+  tellOfList()
 }
 
 export function unlist(secret: string): void {
   for (const { key } of readRows(secret)) writeText('localStorage', key, null)
+  noteUsed(secret)
+  tellOfList()
 }
 
 /** The rows of that secret, or all rows for the empty text. */
@@ -85,7 +129,7 @@ function parse(text: string | null): KnownRoom | null {
 }
 
 /** The starter of 0.12.0 stored a row for each spelling of a link. Those become one room. */
-function roomsOf(rows: readonly Row[]): KnownRoom[] {
+function merge(rows: readonly Row[]): KnownRoom[] {
   const rooms = new Map<string, KnownRoom>()
   for (const room of rows.map((row) => row.room).sort((a, b) => b.openedAt - a.openedAt)) {
     const secret = cleanSecret(room.secret)

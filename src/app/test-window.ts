@@ -9,6 +9,13 @@ const { JSDOM } = createRequire(import.meta.url)('jsdom') as typeof import('jsdo
 
 const newStorage = (): Storage => new JSDOM('', { url: 'https://app.test' }).window.localStorage
 
+/** A storage that the browser refuses to the page. */
+export const blockedStorage = new Proxy({} as Storage, {
+  get() {
+    throw new DOMException('denied', 'SecurityError')
+  },
+})
+
 export interface Storages {
   localStorage: Storage
   sessionStorage: Storage
@@ -16,7 +23,7 @@ export interface Storages {
 
 /** Gives the globals an empty page at that address. `pass` lets time go by after each step of the person. */
 export function openWindow(url: string, pass: () => Promise<unknown>, storages?: Partial<Storages>) {
-  const { window } = new JSDOM()
+  const { window } = new JSDOM('', { url: 'https://app.test' })
   const { document, MutationObserver, getComputedStyle } = window
   // jsdom has the element without its methods.
   Object.assign(window.HTMLDialogElement.prototype, {
@@ -29,8 +36,14 @@ export function openWindow(url: string, pass: () => Promise<unknown>, storages?:
     },
   })
   const [events, navigator] = [new EventTarget(), { onLine: true }]
-  const location = Object.assign(new URL(url, 'https://app.test'), { reload: vi.fn() })
-  const history = { replaceState: (_state: unknown, _title: string, href: string) => Object.assign(location, { href }) }
+  const location = Object.assign(new URL(url, 'https://app.test'), { reload: vi.fn(), replace: vi.fn() })
+  const history = {
+    state: null as unknown,
+    replaceState(state: unknown, _title: string, href: string): void {
+      history.state = state
+      location.href = new URL(href, location).href
+    },
+  }
   const addEventListener = events.addEventListener.bind(events)
   const kept = { localStorage: newStorage(), sessionStorage: newStorage(), ...storages }
   const globals = {
@@ -67,6 +80,12 @@ export function openWindow(url: string, pass: () => Promise<unknown>, storages?:
       location.hash = hash
       events.dispatchEvent(new Event('hashchange'))
     },
+    /** A router's link. This window lacks the Navigation API, so the page sees only the click. */
+    followRoute(href: string): void {
+      events.dispatchEvent(new Event('click'))
+      history.replaceState({}, '', href)
+    },
+    dispatch: (event: Event): boolean => events.dispatchEvent(event),
     setOnline(onLine: boolean): void {
       navigator.onLine = onLine
       events.dispatchEvent(new Event(onLine ? 'online' : 'offline'))

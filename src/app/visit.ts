@@ -1,17 +1,21 @@
 /** One room that a page has opened: finds its secret and its person, and keeps a handle for the bar. */
 import { whenAborted } from '../client/aborted.js'
 import type { JoinOptions } from '../client/options.js'
-import type { PageRooms } from '../client/page-rooms.js'
 import { roomAddress } from '../client/secret.js'
 import { observeSaving } from '../mailbox/index.js'
-import { followLinks, roomOfAddress } from './address.js'
+import { roomOfAddress, roomOfInvite } from './address.js'
 import { Bar } from './bar/bar.js'
+import { AddressFollower } from './follow-address.js'
+import { linkTo } from './links.js'
+import type { Listing } from './listing.js'
 import { type AnyRoom, noteOpened } from './opened.js'
 import type { Opening } from './options.js'
 import { OtherRooms } from './other-rooms.js'
+import type { Page } from './page.js'
 import { namesOf, observePeople } from './people.js'
-import { checkAnswer, type NameAnswer, readUser, storeUser } from './person.js'
-import type { KnownRoom } from './rooms.js'
+import { checkAnswer, type NameAnswer, readUser, storeLastName, storeUser } from './person.js'
+import { isJustMade, type KnownRoom, noteUsed } from './rooms.js'
+import { keepText } from './texts.js'
 
 /** The options of `join` that a visit has chosen, and that each further handle needs. */
 export type Chosen = Pick<JoinOptions, 'secret' | 'create' | 'user'>
@@ -22,34 +26,28 @@ export class Visit {
   readonly entered: Promise<Chosen>
   hasFailed = false
   readonly #opening: Opening
-  readonly #join: PageRooms['join']
+  readonly #page: Page
   readonly #end = new AbortController()
   readonly #bar: Bar | undefined
-  readonly #others: OtherRooms | undefined
+  readonly #listing: Listing | undefined
+  readonly #follower: AddressFollower | undefined
   #known: KnownRoom | undefined
   #room: AnyRoom | undefined
   #isEntering = true
 
-  constructor(name: string, opening: Opening, join: PageRooms['join']) {
+  constructor(name: string, opening: Opening, page: Page) {
     const { signal } = this.#end
-    const { secret, mailbox, worker } = opening.join
+    const { invited } = opening
+    const present = (): string | undefined => this.#known?.secret
     this.name = name
     this.#opening = opening
-    this.#join = join
-    if (secret === undefined) {
-      const present = (): string | undefined => this.#known?.secret
-      const hasMailbox = Boolean(mailbox)
-      this.#others = new OtherRooms({
-        name,
-        signal,
-        hasMailbox,
-        worker,
-        present,
-        join: (room) => this.#joinOther(room),
-      })
-      followLinks(present, signal)
+    this.#page = page
+    if (invited) this.#listing = { ...invited, present }
+    else if (opening.join.secret === undefined) {
+      this.#listing = { others: OtherRooms.of(name, opening, signal), present, linkTo }
+      this.#follower = new AddressFollower(name, signal)
     }
-    if (opening.bar) this.#bar = new Bar(name, opening, this.#others, signal)
+    if (opening.bar) this.#bar = new Bar(name, opening, this.#listing, signal)
     this.entered = this.#enter()
     this.entered.catch((error: unknown) => this.fail(error))
   }
@@ -65,22 +63,41 @@ export class Visit {
   async end(): Promise<void> {
     this.#end.abort()
     await this.#room?.leave()
+    // A list of `roomsOf` goes on to send what this visit has left.
+    if (this.#known) this.#listing?.others.check(this.#known.secret).catch(console.warn)
+  }
+
+  /** Finds the room in this browser's list, or adds it there. */
+  async #choose({ others }: Listing): Promise<KnownRoom> {
+    const { invited } = this.#opening
+    try {
+      this.#known = await (invited ? roomOfInvite(this.name, invited.secret) : roomOfAddress(this.name))
+    } finally {
+      this.#follower?.start(this.#known?.secret)
+    }
+    this.#bar?.sayNew(isJustMade(this.#known.secret))
+    await others.show(this.#known.secret, this.#end.signal)
+    return this.#known
   }
 
   async #enter(): Promise<Chosen> {
     const { askName, join: given } = this.#opening
-    if (given.secret === undefined) this.#known = await roomOfAddress(this.name)
-    const secret = this.#known?.secret ?? (given.secret as string)
+    const known = this.#listing && (await this.#choose(this.#listing))
+    const secret = known?.secret ?? (given.secret as string)
     const address = await roomAddress(this.name, secret)
-    const chosen = { secret, create: given.create ?? this.#known?.isOwn ?? true, user: given.user ?? readUser(address) }
+    const chosen = { secret, create: given.create ?? known?.isOwn ?? true, user: given.user ?? readUser(address) }
     let room = await this.#joinAs(chosen)
+    let hasAnswered = false
     while (askName && !(await this.#isListed(room))) {
+      // An installed app that has ended during the question opens the room that it has made.
+      if (known?.isOwn && observePeople(room).current.size === 0) this.#bar?.sayNew(true)
       const answer = await this.#ask(room)
       // Another tab of this browser has answered.
       if (!answer) continue
+      hasAnswered = true
       const user = 'user' in answer ? answer.user : room.user
       if ('name' in answer) await namesOf(room).get(user).set(answer.name)
-      if (given.user === undefined) storeUser(address, user)
+      if (given.user === undefined) storeUser(address, user, keepText)
       if (user === room.user) continue
       chosen.user = user
       await room.leave()
@@ -88,7 +105,13 @@ export class Visit {
     }
     this.#isEntering = false
     this.#bar?.open({ room, address, changePerson: () => this.#changePerson(room, address) })
-    this.#sendOthers(room)
+    // An app that awaits its room starts its router now.
+    this.#follower?.lookSoon()
+    if (askName && given.user === undefined) this.#followName(room, address, hasAnswered)
+    if (known && this.#listing) {
+      this.#followSaving(room, known, this.#listing)
+      this.#awaitUse(room, known)
+    }
     if (this.#opening.versions)
       void import('./versions/earlier-versions.js').then(
         (late) => late.start(room, this.#opening, this.#bar),
@@ -104,11 +127,13 @@ export class Visit {
     const options: JoinOptions<never> = { ...given, ...chosen, until: 'local', signal }
     // Later the app's own handle tells it.
     if (typeof onWaiting === 'function') options.onWaiting = (why) => this.#isEntering && onWaiting(why)
-    const room = await this.#join<unknown, unknown>(this.name, options)
+    const room = await this.#page.join<unknown, unknown>(this.name, options)
     this.#room = room
     signal.throwIfAborted()
     const isOwn = Boolean(chosen.create && this.#known?.isOwn)
-    noteOpened(room, { words, asksName: Boolean(askName), linkedSecret: this.#known?.secret, isOwn })
+    const linkedSecret = this.#known?.secret
+    const link = (): string => (linkedSecret && this.#listing?.linkTo(linkedSecret)) || location.href
+    noteOpened(room, { words, asksName: Boolean(askName), linkedSecret, link, isOwn })
     this.#bar?.follow(room)
     return room
   }
@@ -158,19 +183,43 @@ export class Visit {
     return true
   }
 
-  /** The other rooms wait until this one has reached the server, so they do not slow its start, or open for nothing. */
-  #sendOthers(room: AnyRoom): void {
-    const stop = observeSaving(room).subscribe(({ state, error }) => {
-      if (state !== 'saved' && error?.code !== 'conflict') return
-      stop()
-      this.#others?.send().catch(console.warn)
+  /** The next room offers the name that the person gives in this one, now or by "Change name". */
+  #followName(room: AnyRoom, address: string, hasAnswered: boolean): void {
+    let last = hasAnswered ? undefined : observePeople(room).current.get(room.user)?.name
+    observePeople(room).subscribe((people) => {
+      const name = people.get(room.user)?.name
+      if (name !== last) storeLastName(address, name)
+      last = name
     }, this.#end)
   }
 
-  async #joinOther({ secret, isOwn }: KnownRoom): Promise<AnyRoom> {
-    const { signal: _ofCall, ...given } = this.#opening.join
-    const user = given.user ?? readUser(await roomAddress(this.name, secret))
-    const quietly = { until: 'local', warnOfUnsaved: false, linger: 0, onWaiting() {} } as const
-    return this.#join(this.name, { create: isOwn, ...given, secret, user, ...quietly })
+  /** The other rooms wait until this one has reached the server, so they do not slow its start, or open for nothing. */
+  #followSaving(room: AnyRoom, { secret }: KnownRoom, { others }: Listing): void {
+    let hasSent = false
+    observeSaving(room).subscribe(({ state, error }) => {
+      if (state === 'saved') others.warn(secret, null)
+      else if (state === 'local' && error) others.warn(secret, 'unsent')
+      if (hasSent || (state !== 'saved' && error?.code !== 'conflict')) return
+      hasSent = true
+      others.send().catch(console.warn)
+    }, this.#end)
+  }
+
+  /** A room is no longer new after its first write, or once a second person has come. */
+  #awaitUse(room: AnyRoom, { secret }: KnownRoom): void {
+    const used = (): void => {
+      noteUsed(secret)
+      this.#bar?.sayNew(false)
+      for (const stop of stops) stop()
+    }
+    // The person's name may still count as unsaved, so only a rise is a write.
+    let unsaved = room.unsaved.current
+    const stops = [
+      room.unsaved.subscribe((count) => {
+        if (count > unsaved) used()
+        unsaved = count
+      }),
+      observePeople(room).subscribe(({ size }) => size > 1 && used()),
+    ]
   }
 }

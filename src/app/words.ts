@@ -1,8 +1,13 @@
 /** All that the bar says. Its readers are the app's users, who know people and rooms, and not pages or peers. */
 import { checkMembers, typeOf } from '../client/arguments.js'
 
-/** The texts of the bar and of `observeSummary`. A text with a name, a number or an error in it is a function. */
 export type Words = typeof english
+
+/** The texts that 0.14.0 did not have. An app's whole translation for that release has to compile. */
+type Later = 'justMade' | 'haveLink'
+
+/** The texts of the bar and of `observeSummary`. A text with a name, a number or an error in it is a function. */
+export type AppWords = Omit<Words, Later> & Partial<Pick<Words, Later>>
 
 export const english = {
   /** The name of the bar for a screen reader. */
@@ -50,6 +55,9 @@ export const english = {
   copied: 'The link is copied.',
   notCopied: 'This browser does not allow that. Copy the selected link yourself.',
   share: 'Share',
+
+  justMade: 'This is a new room.',
+  haveLink: 'I have a link',
 
   returning: 'Have you been in this room before?',
   iAm: (name: string): string => `I am ${name}`,

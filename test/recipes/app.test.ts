@@ -32,7 +32,7 @@ it('the bar speaks another language', async () => {
   const { shows, texts } = load('ann')
   await done(evaluate(blockOf(page, 'Gespeichert'), { openRoom }))
   await shows('Gespeichert')
-  expect(texts('button')).toEqual(['Einladen', 'Menu'])
+  expect(texts('.top button')).toEqual(['Einladen', 'Menu'])
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(page, { shallowRef: 'test/package/routers.test.ts runs it with Vue Router' })

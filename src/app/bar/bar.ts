@@ -1,11 +1,10 @@
 /** The bar: a row with the status and the people, one panel below it, and the questions for a person. */
 import { RoomAuthError, StorageError } from '../../client/errors.js'
-import { linkTo } from '../address.js'
+import type { Listing } from '../listing.js'
 import type { AnyRoom } from '../opened.js'
 import type { Opening } from '../options.js'
-import type { OtherRooms } from '../other-rooms.js'
 import { namesOf, observePeople, type People } from '../people.js'
-import type { NameAnswer } from '../person.js'
+import { type NameAnswer, readLastName } from '../person.js'
 import { observeSummary } from '../summary.js'
 import type { Words } from '../words.js'
 import { offerAnother, openAsAnother } from './another-person.js'
@@ -15,6 +14,7 @@ import { invitePanel } from './invite.js'
 import { mount } from './mount.js'
 import { askForName } from './name-form.js'
 import { asError, attempt, notice } from './notice.js'
+import { pasteForm } from './paste-form.js'
 import { roomList } from './room-list.js'
 import { showWayOut } from './way-out.js'
 
@@ -31,11 +31,12 @@ export class Bar {
   readonly #name: string
   readonly #opening: Opening
   readonly #words: Words
-  readonly #others: OtherRooms | undefined
+  readonly #listing: Listing | undefined
   readonly #status = live('p', 'status', 'status')
   readonly #people = element('p', 'people quiet')
   readonly #invite: HTMLButtonElement
   readonly #menu: HTMLButtonElement
+  readonly #news = element('div', 'line news')
   readonly #panel = element('div', 'panel')
   readonly #failure = element('div')
   readonly #question = element('div')
@@ -47,23 +48,23 @@ export class Bar {
   /** The button whose panel is open. */
   #pressed: HTMLButtonElement | undefined
 
-  /** `others` is undefined for an app with its own links. The bar goes when `signal` aborts. */
-  constructor(name: string, opening: Opening, others: OtherRooms | undefined, signal: AbortSignal) {
+  /** `listing` is undefined for an app that passes `secret`. The bar goes when `signal` aborts. */
+  constructor(name: string, opening: Opening, listing: Listing | undefined, signal: AbortSignal) {
     const { words, bar, join } = opening
     this.#name = name
     this.#opening = opening
     this.#words = words
-    this.#others = others
+    this.#listing = listing
     const hasSignaling = [join.signaling ?? []].flat().length > 0
-    const link = (): string => (others ? linkTo(others.present() ?? '') : location.href)
+    const link = (): string => listing?.linkTo(listing.present() ?? '') ?? location.href
     this.#invite = this.#toggle(words.invite, () => [invitePanel(words, link(), hasSignaling)])
     this.#menu = this.#toggle(words.menu, () => this.#menuParts())
     this.#invite.hidden = true
-    this.#menu.hidden = !others
+    this.#menu.hidden = !listing
     this.#status.textContent = words.loading
     const facts = element('div', 'facts', this.#status, this.#people)
     const row = element('div', 'line top', facts, this.#invite, this.#menu)
-    this.#root = element('section', '', row, this.#panel, this.#failure, this.#question, this.#wayOut)
+    this.#root = element('section', '', row, this.#news, this.#panel, this.#failure, this.#question, this.#wayOut)
     this.#root.setAttribute('aria-label', words.bar)
     this.#root.onkeydown = (event) => {
       // A page's shortcuts see only the bar's host, and would take typing in its fields for commands.
@@ -94,11 +95,22 @@ export class Bar {
     if (!this.#opening.join.mailbox) showWayOut(room, words, this.#wayOut)
   }
 
+  /** A link that was lost on its way has led to a new room, so the bar says that, and takes the link. */
+  sayNew(isNew: boolean): void {
+    const [words, listing, news] = [this.#words, this.#listing, this.#news]
+    if (!listing || isNew === news.hasChildNodes()) return
+    if (this.#pressed?.parentNode === news) this.#show(undefined)
+    const toggle = this.#toggle(words.haveLink, () => [pasteForm(this.#name, words, listing.linkTo)])
+    toggle.addEventListener('click', () => this.#panel.querySelector('input')?.focus())
+    fill(news, isNew && element('p', '', words.justMade), isNew && toggle)
+  }
+
   /** Resolves with null if the person cancels, which she can only without `signal`, or if that aborts. */
   askName(room: AnyRoom, signal: AbortSignal | undefined): Promise<NameAnswer | null> {
     const mayPick = this.#choosesUser
     this.#show(undefined)
-    return askForName(this.#words, this.#question, { people: observePeople(room), mayPick, isUnique: mayPick, signal })
+    const question = { people: observePeople(room), mayPick, isUnique: mayPick, signal }
+    return askForName(this.#words, this.#question, { ...question, offered: mayPick && signal ? readLastName() : '' })
   }
 
   open(entered: Entered): void {
@@ -107,7 +119,7 @@ export class Bar {
     this.#entered = entered
     this.#root.append(conflict, offer)
     this.#invite.hidden = false
-    this.#menu.hidden = !this.#others && !this.#choosesUser && !this.#opening.askName
+    this.#menu.hidden = !this.#listing && !this.#choosesUser && !this.#opening.askName
     observePeople(room).subscribe((people) => setText(this.#people, this.#describe(people, room.user)))
     showConflicts(room, this.#words, conflict)
     if (this.#choosesUser) offerAnother(room, address, this.#words, offer)
@@ -178,8 +190,9 @@ export class Bar {
   }
 
   #menuParts(): (HTMLElement | undefined)[] {
-    const [entered, others] = [this.#entered, this.#others]
-    return [entered && this.#personButtons(entered), this.#added, others && roomList(this.#name, this.#words, others)]
+    const [entered, listing] = [this.#entered, this.#listing]
+    const rooms = listing && roomList(this.#name, this.#words, listing, !this.#opening.invited)
+    return [entered && this.#personButtons(entered), this.#added, rooms]
   }
 
   #personButtons({ room, address, changePerson }: Entered): HTMLElement {

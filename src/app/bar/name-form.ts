@@ -1,6 +1,6 @@
 /** The question for a person's name. */
 import type { Loadable } from '../../client/observable.js'
-import { nameMax, type People } from '../people.js'
+import { nameMax, type People, type Person } from '../people.js'
 import { type NameAnswer, tidyName } from '../person.js'
 import type { Words } from '../words.js'
 import { button, element, field, fill, live } from './dom.js'
@@ -13,18 +13,22 @@ export interface NameQuestion {
   readonly isUnique: boolean
   /** For a change of name: the user that has it now. */
   readonly renamed?: string
+  /** Fills the field, unless the room has that name already. */
+  readonly offered?: string
   /** Ends the question. Without it the form has "Cancel". */
   readonly signal?: AbortSignal | undefined
 }
 
 /** Shows the form in `parent`, in place of an earlier one. Resolves with null if the question ends without an answer. */
 export function askForName(words: Words, parent: HTMLElement, question: NameQuestion): Promise<NameAnswer | null> {
-  const { people, mayPick, isUnique, renamed, signal } = question
+  const { people, mayPick, isUnique, renamed, offered = '', signal } = question
   return new Promise((resolve) => {
     const [known, problem] = [element('div', 'stack'), live('p', 'alert', 'warning')]
     const input = Object.assign(element('input'), { required: true, maxLength: nameMax })
     input.setAttribute('autocomplete', 'nickname')
-    input.value = people.current.get(renamed ?? '')?.name ?? ''
+    const namesakeOf = (name: string): Person | undefined =>
+      [...people.current].find(([user, one]) => user !== renamed && one.name.toLowerCase() === name.toLowerCase())?.[1]
+    input.value = people.current.get(renamed ?? '')?.name ?? (namesakeOf(offered) ? '' : offered)
     const submit = element('button', 'main', renamed ? words.save : words.join)
     const form = field(words.yourName, input, submit, !signal && button(words.cancel, () => end(null)))
     const box = element('div', 'notice', known, form, problem)
@@ -52,9 +56,7 @@ export function askForName(words: Words, parent: HTMLElement, question: NameQues
       event.preventDefault()
       const name = tidyName(input.value).slice(0, nameMax)
       // A person who returns would otherwise get a second user under her name, and no seat.
-      const [, namesake] =
-        [...people.current].find(([user, one]) => user !== renamed && one.name.toLowerCase() === name.toLowerCase()) ??
-        []
+      const namesake = namesakeOf(name)
       if (!name) input.value = ''
       else if (namesake && isUnique)
         problem.textContent = words[mayPick ? 'nameTakenOrYou' : 'nameTaken'](namesake.name)
@@ -63,5 +65,7 @@ export function askForName(words: Words, parent: HTMLElement, question: NameQues
     signal?.addEventListener('abort', () => end(null))
     fill(parent, box)
     input.focus()
+    // Typing replaces an offered name.
+    if (!renamed) input.select()
   })
 }

@@ -1,56 +1,41 @@
-/** The menu's list of this browser's rooms. An installed app has no address bar, so a link can be pasted here too. */
+/** The menu's list of this browser's rooms. It also makes a new room, and takes a pasted link. */
 import { ComityError } from '../../client/errors.js'
 import { UnsentWorkError } from '../../client/unsent-work-error.js'
-import { secretInAnchor } from '../address.js'
+import type { Listing } from '../listing.js'
 import type { OtherRooms } from '../other-rooms.js'
-import { cleanSecret, isSecretOf, type KnownRoom, listRooms } from '../rooms.js'
+import { type KnownRoom, listRooms, makeRoom, outlastsPage } from '../rooms.js'
 import type { Words } from '../words.js'
-import { button, element, field, fill, live } from './dom.js'
+import { button, element, fill, live } from './dom.js'
 import { attempt, notice } from './notice.js'
+import { go, pasteForm } from './paste-form.js'
 
-export function roomList(name: string, words: Words, others: OtherRooms): HTMLElement {
+/** `reloads`: a change of room loads the page again. */
+export function roomList(name: string, words: Words, listing: Listing, reloads: boolean): HTMLElement {
+  const { others, present, linkTo } = listing
   const list = element('ul')
   const warners = new Map<string, () => void>()
   others.onwarning = (secret) => warners.get(secret)?.()
   listRooms(name)
     .then((rooms) => {
       for (const room of rooms) {
-        const { row, warn } = room.secret === others.present() ? presentRow(words, room) : otherRow(words, others, room)
+        const { row, warn } =
+          room.secret === present() ? presentRow(words, room) : otherRow(words, others, room, linkTo(room.secret))
         list.append(row)
         warners.set(room.secret, warn)
       }
       return others.check()
     })
     .catch(console.warn)
-  const heading = element(
-    'div',
-    'line',
-    element('h2', '', words.rooms),
-    button(words.newRoom, () => go('new')),
-  )
-  return element('div', 'stack', heading, list, ...pasteForm(name, words))
-}
-
-/** The page reloads when its anchor stands for another room. A link would follow the page's `<base>` instead. */
-function go(anchor: string): void {
-  if (location.hash === `#${anchor}`) location.reload()
-  else location.hash = anchor
-}
-
-function pasteForm(name: string, words: Words): HTMLElement[] {
-  const input = Object.assign(element('input'), { required: true, inputMode: 'url', autocapitalize: 'off' })
-  const form = field(words.pasteLink, input, element('button', '', words.open))
+  async function openNew(): Promise<void> {
+    const { secret } = await makeRoom(name)
+    // Without its row, the next page would not know that this browser may found the room.
+    go(reloads && !outlastsPage(secret) ? new URL('#new', location.href).href : linkTo(secret))
+  }
   const problem = live('p', 'alert', 'warning')
-  async function open(): Promise<unknown> {
-    // A chat's message may have words and line breaks around the link.
-    const secret = secretInAnchor(input.value.replace(/^[^#]*#/, '').trim()) ?? ''
-    return (await isSecretOf(name, secret)) ? go(`invite=${cleanSecret(secret)}`) : words.incompleteLink
-  }
-  form.onsubmit = (event) => {
-    event.preventDefault()
-    void attempt(words, form, problem, open)
-  }
-  return [form, problem]
+  // The second half of a double click would make a second room.
+  const making = button(words.newRoom, ({ detail: clicks }) => clicks < 2 && attempt(words, heading, problem, openNew))
+  const heading: HTMLElement = element('div', 'line', element('h2', '', words.rooms), making)
+  return element('div', 'stack', heading, problem, list, pasteForm(name, words, linkTo))
 }
 
 interface Row {
@@ -68,14 +53,14 @@ function presentRow(words: Words, room: KnownRoom): Row {
   return { row: element('li', '', about), warn() {} }
 }
 
-function otherRow(words: Words, others: OtherRooms, room: KnownRoom): Row {
+function otherRow(words: Words, others: OtherRooms, room: KnownRoom, href: string): Row {
   const { secret } = room
   const link = element('a', '', titleOf(words, room))
-  link.href = `?${location.search.slice(1)}#invite=${secret}`
+  link.href = href
   link.onclick = (event) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return
     event.preventDefault()
-    go(`invite=${secret}`)
+    go(href)
   }
   const [warning, problem, question] = [element('p', 'warning'), live('p', 'alert', 'warning'), element('div')]
   const about = element('div', '', link, element('p', 'quiet', words.lastOpened(new Date(room.openedAt))), warning)

@@ -48,6 +48,9 @@ label { gap: 2px }
 .in-menu .offer { display: none }
 @media (min-width: 720px) { .facts { grid-template-columns: auto minmax(6em, 1fr) } .people { text-align: end; padding-inline-end: 8px } }
 
+.news { justify-content: center }
+.news > :first-child { flex: initial }
+
 .panel, .notice { width: 100%; max-width: 34em }
 .panel { display: grid; gap: 16px; justify-self: end; padding-block: 4px 8px }
 .notice { margin-inline: auto; padding: 12px; border: 1px solid #8888; border-radius: 10px; background: #8881 }

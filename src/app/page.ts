@@ -1,0 +1,21 @@
+/** The page on which the calls of `comity/app` act: the browser's, or the one that `comity/testing` has installed. */
+import { installed, join } from '../client/join.js'
+import type { PageRooms } from '../client/page-rooms.js'
+
+export type Page = Pick<PageRooms, 'join'>
+
+const ofBrowser = { join } as Page
+
+export function presentPage(): Page {
+  return installed.at(-1) ?? ofBrowser
+}
+
+/** Returns a function that gives the present page its own result of `make`, always the same. */
+export function perPage<T>(make: () => T): () => T {
+  const made = new WeakMap<Page, T>()
+  return () => {
+    const page = presentPage()
+    if (!made.has(page)) made.set(page, make())
+    return made.get(page) as T
+  }
+}

@@ -1,0 +1,150 @@
+/** `roomsOf`: this browser's rooms of one name, for an app that owns its addresses. */
+import { checkMembers, checkObject, typeOf } from '../client/arguments.js'
+import { type Loadable, LoadableValue } from '../client/observable.js'
+import { checkRoomName } from '../client/options.js'
+import type { Room } from '../client/room.js'
+import type { DeclaredPresence, DeclaredState } from '../shared/register.js'
+import { loadDecoded, secretInAnchor } from './links.js'
+import { openHandle } from './open.js'
+import { checkOptions, type OpenRoomOptions } from './options.js'
+import { OtherRooms } from './other-rooms.js'
+import { cleanSecret, type KnownRoom, listRooms, listWatchers, makeRoom } from './rooms.js'
+
+/** The options of `rooms.open`: those of `openRoom` without `secret`. They win over those of `roomsOf`. */
+export type OpenInviteOptions<P = DeclaredState> = Omit<OpenRoomOptions<P>, 'secret'>
+
+/** The options of `openRoom` among these hold for each room, also while it is opened only to send its work. */
+export interface RoomsOptions<P = DeclaredState> extends Omit<OpenInviteOptions<P>, 'signal'> {
+  /** The address of a room's page, as for an `href`. The invite has to follow the `#`, so that no server gets it. */
+  link(invite: string): string
+}
+
+/** A room in this browser's list. */
+export interface ListedRoom {
+  /** Opens the room. Treat it as an opaque text that is safe in an address, and as the room's key. */
+  readonly invite: string
+  /** What the option `link` returns for it. */
+  readonly link: string
+  /** From `nameRoom`, or empty. */
+  readonly title: string
+  /** When this browser has last made or opened the room, ms since 1970. */
+  readonly openedAt: number
+  /** True if some work is only on this device. Always false without a mailbox. */
+  readonly hasUnsentWork: boolean
+}
+
+/** Its value is this browser's list, the latest room first. It also follows the changes of other tabs. */
+export interface Rooms<P = DeclaredState, S = DeclaredPresence> extends Loadable<readonly ListedRoom[]> {
+  /** Lists a new room, also offline. Other people can enter once this browser has opened it with a connection. */
+  create(): Promise<ListedRoom>
+  /**
+   * As `openRoom`, for the room of that invite. It neither reads nor changes the address. It also takes an anchor with
+   * its `#`, and that of a link of `openRoom`. If the room fails to open, its bar goes when `signal` aborts.
+   */
+  open(invite: string, options?: OpenInviteOptions<P>): Promise<Room<P, S>>
+  /**
+   * Deletes this browser's copy of the room, and its row. The other members keep the room. Rejects with
+   * `UnsentWorkError` unless `acceptDataLoss` is true, with the code `conflict` while a page has the room open, and
+   * otherwise as `forget` does.
+   */
+  remove(invite: string, options?: { acceptDataLoss?: boolean | undefined }): Promise<void>
+}
+
+/**
+ * This browser's rooms of that name, for an app with a page for each room. The list is the one that `openRoom` keeps.
+ * From this call on, the page sends the unsent work of those rooms, also while it shows none. Call it once, at the top
+ * of a module. On a server the list is empty.
+ *
+ * Throws `TypeError` or `RangeError` for wrong arguments, and `TypeError` for a link with its invite before the `#`.
+ */
+export function roomsOf<P = DeclaredState, S = DeclaredPresence>(
+  name: string,
+  options: RoomsOptions<NoInfer<P>>,
+): Rooms<P, S> {
+  checkRoomName(name)
+  const { link: given, ...common } = checkObject(options, 'options')
+  const link = checkLink(given)
+  for (const key of ['secret', 'signal'])
+    if (common[key] !== undefined) throw new TypeError(`options.${key}: expected none, since it belongs to one room`)
+  // On a server there is no bar to ask in, and no room opens.
+  const others = OtherRooms.of(name, checkOptions({ ...common, bar: common['bar'] ?? true }))
+  const hasPage = typeof document !== 'undefined'
+  const linkTo = (invite: string): string => (hasPage ? new URL(link(invite), document.baseURI).href : link(invite))
+  if (hasPage) loadDecoded((anchor) => isAnchorOf(link, anchor))
+
+  const listed = ({ secret, title, openedAt }: KnownRoom): ListedRoom => {
+    return { invite: secret, link: link(secret), title, openedAt, hasUnsentWork: others.warnings.has(secret) }
+  }
+  const list = observeList(name, listed)
+  others.send().catch(console.warn)
+
+  return Object.assign(list, {
+    create: async () => listed(await makeRoom(name)),
+    async open(invite: string, more?: OpenInviteOptions<P>) {
+      const own = Object.entries(checkMembers(more, 'options')).filter(([, value]) => value !== undefined)
+      const opening = checkOptions({ ...common, ...Object.fromEntries(own) })
+      if (opening.join.secret !== undefined) throw new TypeError('options.secret: expected none beside an invite')
+      return openHandle<P, S>(name, { ...opening, invited: { secret: secretOf(invite), others, linkTo } })
+    },
+    async remove(invite: string, more?: object) {
+      const { acceptDataLoss = false } = checkMembers(more, 'options')
+      if (typeof acceptDataLoss !== 'boolean')
+        throw new TypeError(`options.acceptDataLoss: expected a boolean, got ${typeOf(acceptDataLoss)}`)
+      await others.remove(secretOf(invite), acceptDataLoss ? { acceptDataLoss } : { ifSaved: true })
+    },
+  })
+}
+
+function observeList(name: string, listed: (room: KnownRoom) => ListedRoom): Loadable<readonly ListedRoom[]> {
+  const list = new LoadableValue<readonly ListedRoom[]>([])
+  let reads = 0
+  async function read(): Promise<void> {
+    const own = ++reads
+    const next = (await listRooms(name)).map(listed)
+    if (own === reads && (!list.isLoaded || JSON.stringify(next) !== JSON.stringify(list.current))) list.set(next)
+  }
+  const update = (): void =>
+    void read().catch((error: unknown) => (list.isLoaded ? console.warn(error) : list.end(error)))
+  listWatchers().add(update)
+  globalThis.addEventListener?.('storage', update)
+  update()
+  // `useObservable` hydrates a page with this value.
+  return Object.assign(list, { onServer: list.current })
+}
+
+type Link = RoomsOptions['link']
+
+/** Returns a function that checks each result of the app's. */
+function checkLink(link: unknown): Link {
+  if (typeof link !== 'function') throw new TypeError(`options.link: expected a function, got ${typeOf(link)}`)
+  function checked(invite: string, href: unknown): string {
+    const text = href instanceof URL ? href.href : href
+    if (typeof text === 'string' && text.includes('#') && text.indexOf(invite) > text.indexOf('#')) return text
+    throw new TypeError("options.link: expected a link with the invite only after its '#', which no server gets")
+  }
+  const sample = 'c0ffee'.padEnd(40, '0')
+  let href: unknown = `#${sample}`
+  try {
+    href = link(sample)
+  } catch {
+    // The function may need a router that does not exist yet, or a page.
+  }
+  checked(sample, href)
+  return (invite) => checked(invite, link(invite))
+}
+
+function isAnchorOf(link: Link, anchor: string): boolean {
+  const [invite] = /[\da-f]{40}/i.exec(anchor) ?? []
+  try {
+    return invite !== undefined && anchor.startsWith(link(invite).replace(/^[^#]*#/, ''))
+  } catch {
+    // Without the app's router its links are not known yet, and the digits have to do.
+    return true
+  }
+}
+
+function secretOf(invite: unknown): string {
+  if (typeof invite !== 'string') throw new TypeError(`invite: expected a string, got ${typeOf(invite)}`)
+  const anchor = invite.replace(/^#/, '')
+  return cleanSecret(secretInAnchor(anchor) ?? anchor)
+}
