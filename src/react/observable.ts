@@ -38,7 +38,10 @@ export function useObservable<T, R = T>(
   }, [source, select, equal])
   const isLoaded = () => (source as Partial<Loadable<T>>).isLoaded
   useSyncExternalStore(subscribe, isLoaded, isLoaded)
-  return useSyncExternalStore(subscribe, read, read)
+  // The list of `roomsOf` may load before React hydrates a page, whose server had an empty one.
+  const { onServer } = source as { onServer?: T }
+  const first = useMemo(() => onServer && (select ? select(onServer) : (onServer as unknown as R)), [onServer, select])
+  return useSyncExternalStore(subscribe, read, onServer ? () => first as R : read)
 }
 
 /** True for the result of an `observe()`, also of another bundle. */
