@@ -171,9 +171,10 @@ afterAll(() => app.remove())
 it('each first sample passes the type check, and that of the page on tests passes in Vitest', async () => {
   const pages = docPages().filter((page) => page.startsWith('docs/guide/') && blocksOf(page).length > 0)
   expect(pages.map((page) => basename(page, '.md')).sort()).toEqual(
-    [...Object.keys(stories), 'testing', 'tutorial'].sort(),
+    [...Object.keys(stories), 'router', 'testing', 'tutorial'].sort(),
   )
-  for (const name of Object.keys(stories)) app.write(`src/sample-${name}.tsx`, sampleOf(name))
+  // `routers.test.ts` has the stories of the page on routers.
+  for (const name of [...Object.keys(stories), 'router']) app.write(`src/sample-${name}.tsx`, sampleOf(name))
   app.write('src/readme.ts', blockOf('README.md', 'askName').text)
   app.write('src/room.test.ts', sampleOf('testing'))
   await app.run('npm', 'exec', '--no', 'tsc')
