@@ -20,7 +20,7 @@ import { gitLines, mixTree } from './mixed-tree.js'
 const scenarios = [
   /^test\/(scenario|node)\//,
   /^test\/variables\/results\.test\.ts$/,
-  /^src\/(app|guests|keeper|node|react|reducer|testing|versions)\/(.*\.test|(.*\/)?test-[^/]*)\.ts$/,
+  /^src\/(guests|keeper|node|react|reducer|testing|versions)\/(.*\.test|(.*\/)?test-[^/]*)\.ts$/,
   // Some of them join with this helper's options, which have changed since.
   /^src\/mailbox\/test-trip\.ts$/,
 ]
