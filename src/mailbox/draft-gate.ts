@@ -116,6 +116,11 @@ export class DraftGate implements Gate {
     return this.#state === 'draft' && this.#isBehind(keys)
   }
 
+  afterHeld(prefix: string, run: () => void): void {
+    if (!this.#held.some(({ names }) => names.some((name) => name.startsWith(prefix)))) run()
+    else this.#held.push({ names: [], run: () => this.afterHeld(prefix, run), isWrite: false })
+  }
+
   refuse(command: AnyCommand): void {
     this.#owner.look()
     if (this.#state === 'draft' && this.#mustWait(command)) throw new NoQuorumError([], this.#message)

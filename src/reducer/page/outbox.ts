@@ -10,6 +10,7 @@ import { ActionRefusedError, isOutcomeUnknown } from '../game/errors.js'
 import type { Game } from '../game/game.js'
 import { nameOf } from '../game/hash.js'
 import type { Result } from '../game/rules.js'
+import { hasAction } from '../stored/deleted.js'
 import { stampBytes } from '../stored/mirror.js'
 import type { Context } from './context.js'
 import type { Follower } from './follower.js'
@@ -41,13 +42,15 @@ export interface Pending<S> {
   isInDoubt: boolean
   /** The history in which it was first written while the room was ready. Any other write waits in the worker. */
   history: string | undefined
+  /** True while the gate of a draft keeps its first write in the page (X10). */
+  isHeld?: boolean
   readonly resolve: () => void
   readonly reject: (error: unknown) => void
 }
 
 export interface OutboxPort<S, A> extends Context<S, A> {
-  readonly follower: Pick<Follower<S, A>, 'stored'>
-  readonly saved: Pick<Saved<S, A>, 'put' | 'remove'>
+  readonly follower: Pick<Follower<S, A>, 'stored' | 'list'>
+  readonly saved: Pick<Saved<S, A>, 'put' | 'remove' | 'amend'>
   /** Whether a batch may be written now. Begins the game if it has no head. */
   open(): boolean
   /** Resolves with false if the game's head has changed, so that nothing was written. */
@@ -72,6 +75,8 @@ export class Outbox<S, A> {
   #round = 0
   /** What has failed. No further write starts until all others have ended. Without an error, the head had changed. */
   #failure: { readonly error?: unknown } | null = null
+  /** True while the gate keeps a write of this game. */
+  #isHeld = false
 
   constructor(port: OutboxPort<S, A>) {
     this.next = { author: port.name, count: 0 }
@@ -91,6 +96,37 @@ export class Outbox<S, A> {
   }
 
   send(): void {
+    const batch = this.#sendBatch()
+    const { peer, prefix, saved } = this.#port
+    const { gate } = peer.connection.calls
+    if (!this.#isHeld && gate?.isWaiting) {
+      this.#isHeld = true
+      gate.afterHeld(prefix, () => this.#letOut())
+    }
+    // No history can have an action that has not left the page, so a later refusal of it is certain.
+    for (const one of this.#isHeld ? this.pending : []) {
+      if (one.history === undefined && !one.isHeld) saved.amend(one.action, { history: undefined })
+      one.isHeld = one.history === undefined
+    }
+    for (const one of batch ?? []) if (!one.isHeld) one.history ??= this.#history
+  }
+
+  /** Undefined while the room is not ready. */
+  get #history(): string | undefined {
+    const { status } = this.#port.peer.connection
+    return status?.phase === 'ready' ? status.history : undefined
+  }
+
+  #letOut(): void {
+    this.#isHeld = false
+    for (const one of this.pending.filter(({ isHeld }) => isHeld)) {
+      Object.assign(one, { isHeld: false, history: this.#history })
+      this.#port.saved.amend(one.action, { history: one.history })
+    }
+  }
+
+  /** Returns the actions of the write that it has begun. */
+  #sendBatch(): Pending<S>[] | undefined {
     if (this.pending.at(-1)?.stage !== 'unsent' || this.#failure || this.#writes >= writesMax) return
     const game = this.#port.follower.stored
     if (!game) return
@@ -105,13 +141,12 @@ export class Outbox<S, A> {
     }
     if (batch.length === 0) void this.#port.review()
     if (batch.at(-1)?.stage !== 'unsent' || !this.#port.open()) return
-    const { status } = this.#port.peer.connection
     for (const one of batch) {
-      if (status?.phase === 'ready') one.history ??= status.history
       one.sentAt ??= game.position
       if (one.stage === 'unsent') one.stage = 'sent'
     }
     void this.#write(batch)
+    return batch
   }
 
   /** True if a write of the action may have reached another history than the present one. */
@@ -160,7 +195,14 @@ export class Outbox<S, A> {
     const before = this.pending
     const chosen = new Set(asked.filter(({ action }) => !authors.has(action)))
     const deleted = new ActionRefusedError('the game was deleted before the action arrived')
-    this.#reject((one) => chosen.has(one) && one.game !== null && !ids.includes(one.game), deleted)
+    const isDeleted = (one: Pending<S>): boolean => chosen.has(one) && one.game !== null && !ids.includes(one.game)
+    const { list } = this.#port.follower
+    // A deletion names the actions that its game has had, unless that game had forgotten some.
+    for (const one of this.pending.filter(isDeleted)) {
+      const isListed = list.deletions.some(({ games, horizon }) => horizon === 0 && games.includes(one.game as string))
+      one.isInDoubt &&= !isListed || hasAction(list, one.action) || this.mayBeElsewhere(one)
+    }
+    this.#reject(isDeleted, deleted)
     for (const one of this.take((one) => chosen.has(one) && isForgotten(one, authors)))
       one.reject(unknown('hundreds of other pages have acted since it was sent'))
     // Another member may have the action of a guest too, so it must keep its author.

@@ -112,9 +112,14 @@ export class Saved<S, A> {
 
   /** The action can never go in, so it is no unsent work. It stays stored for the list `dropped`. */
   drop(action: Action): void {
+    this.amend(action, { isDropped: true })
+  }
+
+  /** Changes these fields of the action's record, if it has one. */
+  amend(action: Action, fields: { isDropped?: true; history?: string | undefined }): void {
     const key = this.#prefix + idOf(action)
     this.#attempt((storage) => {
-      storage.setItem(key, JSON.stringify({ ...JSON.parse(storage.getItem(key) ?? ''), isDropped: true }))
+      storage.setItem(key, JSON.stringify({ ...JSON.parse(storage.getItem(key) ?? ''), ...fields }))
     })
   }
 

@@ -50,6 +50,8 @@ interface WaitingCall {
 
 /** X10: keeps decisions out of a draft. A call passes it after all reasons above. `comity/mailbox` has its code. */
 export interface Gate {
+  /** Calls `run` as soon as no call on a key with that prefix waits here, which may be at once. */
+  afterHeld(prefix: string, run: () => void): void
   /** True while the page may be cut off, so that nothing that it holds is certain. */
   readonly isClosed: boolean
   /** True while a call waits here. */
