@@ -3,6 +3,7 @@ import { type Loadable, LoadableValue } from '../client/observable.js'
 import type { Room } from '../client/room.js'
 import { statusListenersOf } from '../client/status-listeners.js'
 import type { VariableMap } from '../client/variables/map.js'
+import { peoplePrefix } from '../shared/people.js'
 import { userMax } from '../shared/user.js'
 import { type AnyRoom, openedOf } from './opened.js'
 import { english } from './words.js'
@@ -22,9 +23,6 @@ export interface People extends ReadonlyMap<string, Person> {
 /** The longest name, code units: enough for a full name, and short enough for a button on a phone. */
 export const nameMax = 64
 
-/** Lists of variables leave out all that begins with `comity:guests/`, also on pages of earlier releases. */
-const prefix = 'comity:guests/people/'
-
 const observed = /* @__PURE__ */ new WeakMap<object, Loadable<People>>()
 
 /**
@@ -32,7 +30,7 @@ const observed = /* @__PURE__ */ new WeakMap<object, Loadable<People>>()
  * them, since it cannot found that room while signaling is down.
  */
 export function namesOf(room: AnyRoom): VariableMap<unknown> {
-  return room.variables<unknown>(prefix, { until: openedOf(room)?.isOwn ? 'local' : 'synced' })
+  return room.variables<unknown>(peoplePrefix, { until: openedOf(room)?.isOwn ? 'local' : 'synced' })
 }
 
 /**

@@ -46,6 +46,21 @@ it('a person picks herself in another browser, once', async () => {
   expect((await open('safari', '/', { askName: true })).room.user).toBe(user)
 })
 
+it('a backup has the names, so a player picks her seat in the room into which it is imported', async () => {
+  const { openAs, beAsked, link, user, done } = await afterAnn()
+  const ben = await openAs('Ben', 'ben', link)
+  await done(ben.room.variable('title').set('Rome'))
+  const backup = await done(ben.room.export())
+  await ben.close()
+  const next = await openAs('Benno', 'ben', '/#new')
+  expect(await done(next.room.import(backup))).toEqual({ written: 1, skipped: [] })
+  expect(namesIn(next.room)).toEqual(['Ann is away', 'Benno'])
+  await next.shows('Saved')
+  const ann = await beAsked('safari', next.location.href)
+  await ann.press('I am Ann')
+  expect((await done(ann.opening)).user).toBe(user)
+})
+
 it('an invited browser that is offline says so, and asks only when it has the names', async () => {
   const { load, link, network, until } = await afterAnn()
   network.goOffline('safari')

@@ -1,6 +1,7 @@
 /** `room.export()` and `room.import()`. The worker writes and checks the bytes (`host/backup`). */
 
 import type { ImportCommand, NamedValues } from '../contract/backup.js'
+import { isPerson } from '../shared/people.js'
 import { deletedPrefix } from '../shared/reducer-copy.js'
 import { decodeValue, encodeValue, type Value } from '../shared/value.js'
 import type { PageDocuments } from './documents/documents.js'
@@ -10,7 +11,7 @@ import type { Scope } from './scope.js'
 import { checkConsistency } from './store/arguments.js'
 import type { VariableMap } from './variables/map.js'
 
-/** What `room.import()` has done. */
+/** What `room.import()` has done. Neither field counts the names of the room's people. */
 export interface ImportResult {
   /** The number of keys, counters, variables and Yjs documents that were written. */
   readonly written: number
@@ -86,12 +87,15 @@ export async function importRoom(
   await Promise.all(
     plan.variables.map(([name, value]) => {
       if (!overwrite && present.has(name)) return skipped.push(name)
-      written += 1
+      if (!isPerson(name)) written += 1
       return all.get(name).set(decodeValue(value))
     }),
   )
   for (const [name, updates] of documents) await yjs.merge(name, updates)
-  return { written: written + documents.size, skipped: skipped.filter((name) => !name.startsWith(deletedPrefix)) }
+  return {
+    written: written + documents.size,
+    skipped: skipped.filter((name) => !name.startsWith(deletedPrefix) && !isPerson(name)),
+  }
 }
 
 /** The variables, once this page is in touch with the room and has those of its linked peers. */

@@ -33,7 +33,7 @@ import { RoomSemaphore, type Semaphore, type SemaphoreOptions } from './semaphor
 import { RoomStore } from './store/store.js'
 import { memoize } from './unchanged.js'
 import type { PageUnmerged, Unmerged } from './unmerged.js'
-import { openVariableMap, type VariableMap } from './variables/map.js'
+import { openExported, openVariableMap, type VariableMap } from './variables/map.js'
 import type { PageVariables } from './variables/page-variables.js'
 import { openVariable, type Variable, type VariableOptions } from './variables/variable.js'
 
@@ -283,7 +283,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
 
   /** A backup does not inherit the app's `defaults`. */
   #allVariables(): VariableMap<Value> {
-    return openVariableMap(this.#scope, this.#shared.variables, '', undefined)
+    return openExported(this.#scope, this.#shared.variables)
   }
 
   channel<T = Value>(name: string): Channel<T> {

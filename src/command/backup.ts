@@ -8,6 +8,7 @@ import type { Room } from '../client/room.js'
 import { decodeBackup } from '../host/backup/format.js'
 import { isSmallStoreFull } from '../machine/store/limits.js'
 import { LimitExceededError } from '../node/index.js'
+import { peoplePrefix } from '../shared/people.js'
 import { readArguments, UsageError } from './mistake.js'
 import { removeTree } from './trees.js'
 import { visit, visitFlags, visitHelp } from './visit.js'
@@ -58,7 +59,7 @@ export async function importRoom(args: readonly string[]): Promise<void> {
   await withFile(file, () => decodeBackup(data))
   const { written, skipped, leftOut } = await visit(name, values, async (room, timeout) => {
     const result = await room.import(data, { overwrite: values.overwrite }).catch(nameFlag)
-    await passVariablesOn(room, timeout)
+    for (const prefix of ['', peoplePrefix]) await passVariablesOn(room, prefix, timeout)
     return { ...result, leftOut: peerOf(room).documents.imported.size }
   })
   const hint = skipped.length > 0 ? `, skipped ${skipped.length} that exist (--overwrite replaces them)` : ''
@@ -76,8 +77,8 @@ function nameFlag(error: unknown): never {
 }
 
 /** This peer is in memory, so its variables last only once a member has saved them. An equal value makes no new version. */
-async function passVariablesOn(room: Room, timeout: number): Promise<void> {
-  const all = room.variables('')
+async function passVariablesOn(room: Room, prefix: string, timeout: number): Promise<void> {
+  const all = room.variables(prefix)
   await all.loaded
   const settled = [...all.current].filter(([name]) => all.get(name).versions.length === 1)
   await Promise.all(settled.map(([name, value]) => all.get(name).set(value, { acks: 1, timeout })))

@@ -4,6 +4,7 @@ import { type Backup, decodeBackup, encodeBackup } from '../host/backup/format.j
 import { idOf } from '../mailbox/seal.js'
 import { compareStrings, encode } from '../shared/codec.js'
 import { joinUpdates } from '../shared/join-updates.js'
+import { isPerson } from '../shared/people.js'
 import { decodeValue, encodeValue } from '../shared/value.js'
 import { readUpdate } from '../shared/yjs-update.js'
 
@@ -18,7 +19,9 @@ export interface State {
 
 /** A damaged update of a document is left out, since no editor shows it either. */
 export async function stateOf(exported: Uint8Array): Promise<State> {
-  const { keys, counters, variables, documents: raw = [] } = readBackup(exported)
+  const { keys, counters, variables: all, documents: raw = [] } = readBackup(exported)
+  // A restore must not take the name of a person who has come since.
+  const variables = all.filter(([name]) => !isPerson(name))
   const documents = raw.flatMap(([name, bytes]) => {
     const update = joinUpdates([], decodeValue(bytes) as Uint8Array[], false).updates[0] as Uint8Array
     const { structs, deletions } = readUpdate(update)

@@ -1,4 +1,6 @@
 import { expect, it } from 'vitest'
+import { keepVersions } from '../../versions/index.js'
+import { observePeople } from '../index.js'
 import { planVisits } from '../test-window.js'
 import { checkWords } from './words.js'
 
@@ -20,6 +22,19 @@ it("has the app's words, says that it is offline, and lists the versions at the 
   await press('Try again')
   await until(() => texts('.panel li').length > 0)
   expect(texts('.panel li button')).toEqual(['Restore'])
+})
+
+it('a restore takes no name of a person who has come since', async () => {
+  const { openAs, done } = await planVisits()
+  const { room, shows, location } = await openAs('Ann', 'ann')
+  const versions = keepVersions(room)
+  await done(room.store.set('day', 'Monday'))
+  await shows('Saved')
+  const saved = await done(versions.save())
+  const ben = await openAs('Ben', 'ben', location.href)
+  await done(ben.room.store.set('day', 'Friday'))
+  await done(versions.restore(saved))
+  expect([(await done(room.store.get('day')))?.value, observePeople(room).current.size]).toEqual(['Monday', 2])
 })
 
 it('a room without the option has no such button, and no second box', async () => {

@@ -1,4 +1,5 @@
 import { nameMax } from '../../replica/limits.js'
+import { isPerson } from '../../shared/people.js'
 import { checkMembers, checkText } from '../arguments.js'
 import type { Loadable, Unsubscribe } from '../observable.js'
 import type { Scope } from '../scope.js'
@@ -43,6 +44,11 @@ export function openVariableMap<T>(
   return handleOf(scope, name, options, () => new RoomVariableMap<T>(scope, page, prefix, options))
 }
 
+/** What an export has: the app's variables, and the names of the room's people. */
+export function openExported<T>(scope: Scope, page: PageVariables): VariableMap<T> {
+  return handleOf(scope, '!', undefined, () => new RoomVariableMap<T>(scope, page, '', undefined, true))
+}
+
 /** The prefix of the variables of `comity/guests`. A list with a shorter prefix is the app's, and leaves them out. */
 const ofGuests = 'comity:guests/'
 
@@ -57,12 +63,14 @@ export class RoomVariableMap<T> implements VariableMap<T> {
   readonly #page: PageVariables
   readonly #value: WatchedValue<ReadonlyMap<string, T>>
   readonly #options: Pick<VariableOptions<T>, 'conflict' | 'until'>
+  readonly #hasPeople: boolean
   #names: readonly string[] | null = null
   /** The variables of `#names`, by name without the prefix. */
   #items: ReadonlyMap<string, Item<T>> = new Map()
   #current: ReadonlyMap<string, T> = new Map()
 
-  constructor(scope: Scope, page: PageVariables, prefix: unknown, options: unknown) {
+  constructor(scope: Scope, page: PageVariables, prefix: unknown, options: unknown, hasPeople = false) {
+    this.#hasPeople = hasPeople
     this.#scope = scope
     this.#page = page
     this.prefix = checkText(prefix, 'prefix', 'variableName', nameMax)
@@ -112,7 +120,9 @@ export class RoomVariableMap<T> implements VariableMap<T> {
     this.#names = names
     const items = new Map<string, Item<T>>()
     const current = new Map<string, T>()
-    const listed = names.filter((name) => this.prefix.startsWith(ofGuests) || !name.startsWith(ofGuests))
+    const listed = names.filter(
+      (name) => this.prefix.startsWith(ofGuests) || !name.startsWith(ofGuests) || (this.#hasPeople && isPerson(name)),
+    )
     let isSame = listed.length === this.#items.size && listed.length === this.#current.size
     for (const whole of listed) {
       const name = whole.slice(this.prefix.length)
