@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { createSecret, type Room } from '../index.js'
 import { hasUnsentWork, mailbox, observeSaving } from '../mailbox/index.js'
 import { nameRoom, openRoom } from './index.js'
@@ -93,17 +93,27 @@ it('leaves a room whose change has collided, and says that it has to be opened',
   expect(texts('.notice').join()).toContain('only on this device')
 })
 
-it('takes back the question before a removal once the work is sent, and then removes at once', async () => {
-  const { press, texts, warnings, until, done, secrets, setOnline } = await afterOfflineWork(1)
+it('asks before it removes a saved room too, and offers its link', async () => {
+  const { press, texts, warnings, until, done, secrets, setOnline, navigator } = await afterOfflineWork(1)
   await press('Menu')
   await until(() => warnings().length === 1)
   await press('Remove')
-  expect(texts('.notice').join()).toContain('only on this device')
+  expect(texts('.notice').join()).toMatch(/only on this device.*only its link/)
   setOnline(true)
   await until(() => warnings().length === 0)
-  expect(texts('.notice')).toEqual([])
+  expect(texts('.notice').join()).not.toContain('only on this device')
   expect(await done(hasUnsentWork('trip', { secret: secrets[0] as string }))).toBe(false)
+  await press('Keep')
   await press('Remove')
+  expect([texts('.notice').join(), (await listRooms('trip')).length]).toEqual([
+    expect.stringContaining('only its link'),
+    2,
+  ])
+  const writeText = vi.fn()
+  Object.assign(navigator, { clipboard: { writeText } })
+  await press('Copy the link')
+  expect(writeText.mock.calls).toEqual([[`https://app.test/#invite=${secrets[0]}`]])
+  await press('Remove anyway')
   await until(() => texts('li').length === 1)
   expect(await listRooms('trip')).toHaveLength(1)
 })
@@ -114,7 +124,7 @@ it('removes no room that another tab has open, and says so', async () => {
   const { press, texts } = await open('ann', '/#new')
   await press('Menu')
   await until(() => texts('li').length === 2)
-  await press('Remove')
+  for (const label of ['Remove', 'Remove anyway']) await press(label)
   await until(() => texts('li .warning').join() === 'This room is open in another tab. Close that tab first.')
   expect(await listRooms('trip')).toHaveLength(2)
 })

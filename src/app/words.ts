@@ -4,7 +4,7 @@ import { checkMembers, typeOf } from '../client/arguments.js'
 export type Words = typeof english
 
 /** The texts that 0.14.0 did not have. An app's whole translation for that release has to compile. */
-type Later = 'justMade' | 'haveLink'
+type Later = 'justMade' | 'haveLink' | 'removeRoom' | 'copyLink' | 'keyTitle' | 'conflicts' | 'keepAll' | 'beingEdited'
 
 /** The texts of the bar and of `observeSummary`. A text with a name, a number or an error in it is a function. */
 export type AppWords = Omit<Words, Later> & Partial<Pick<Words, Later>>
@@ -88,6 +88,8 @@ export const english = {
   unsent: 'Not sent yet',
   unfinished: 'Open this room to finish saving',
   remove: 'Remove',
+  removeRoom: 'Once you remove this room, only its link opens it again. Copy that link if you may need it.',
+  copyLink: 'Copy the link',
   removeUnsent: 'This room may have work that is only on this device. If you remove it, that work is lost.',
   keep: 'Keep',
   removeAnyway: 'Remove anyway',
@@ -97,6 +99,8 @@ export const english = {
   setAside: (key: string): string => `A change of “${key}” was set aside, since the room changed meanwhile.`,
   full: 'The room is full',
   didNotFit: (key: string): string => `A change of “${key}” did not fit into the room.`,
+  /** The title of a key in a conflict. It gets the current value, or else the unsaved one. Without a result the key is shown. */
+  keyTitle: (_key: string, _value: unknown): string | undefined => undefined,
   someEntry: 'an entry',
   currentValue: 'Current',
   unsavedValue: 'Unsaved',
@@ -106,6 +110,9 @@ export const english = {
   bytes: (count: number): string => `${count} bytes of data`,
   keepCurrent: 'Keep the current value',
   useUnsaved: 'Use the unsaved value',
+  conflicts: (count: number): string => `1 of ${count}`,
+  keepAll: (count: number): string => `Keep all ${count} current values`,
+  beingEdited: (name: string): string => `${name} is editing this right now. Please choose again afterwards.`,
   changedAgain: 'The current value has just changed. Please choose again.',
 
   aloneOffer: 'You can go on alone, and merge later.',

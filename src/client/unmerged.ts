@@ -104,6 +104,11 @@ export class PageUnmerged {
     return this.#records.find((record) => record.id === id)?.from
   }
 
+  /** By id, a text that is equal for the writes that were listed together. A keeper's copies have only their entry. */
+  ties(): Map<string, string> {
+    return new Map(this.#records.map(({ id, group, from, dots }) => [id, `${from} ${group?.[0] ?? dots[0]}`]))
+  }
+
   /** Leaves a reducer's copy to the app: this page shows it as `changed`, and may dismiss it. */
   giveUp(id: string): void {
     this.#givenUp.add(id)

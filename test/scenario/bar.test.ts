@@ -1,7 +1,9 @@
 /** What the bar says of conflicts and waits, in simulated tabs. */
 import { expect, it, onTestFinished } from 'vitest'
 import { Bar } from '../../src/app/bar/bar.js'
+import type { Words } from '../../src/app/index.js'
 import { checkOptions } from '../../src/app/options.js'
+import { namesOf } from '../../src/app/people.js'
 import { openWindow, planVisits } from '../../src/app/test-window.js'
 import type { Room } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
@@ -9,11 +11,11 @@ import { RecipeStory, withoutMailbox } from '../recipes/harness.js'
 import { abroad, allInOne, get, night, ready, set, storeOf, visit } from './apart.js'
 
 /** The bar of a tab in an app without a server. */
-async function look(story: RecipeStory, { page: { room } }: SimTab) {
+async function look(story: RecipeStory, { page: { room } }: SimTab, words?: Partial<Words>) {
   const window = openWindow('/', () => story.pass(3_000))
   const end = new AbortController()
   onTestFinished(() => end.abort())
-  const bar = new Bar(room.name, checkOptions({ server: false }), undefined, end.signal)
+  const bar = new Bar(room.name, checkOptions({ server: false, words }), undefined, end.signal)
   bar.follow(room)
   bar.open({ room, address: '', changePerson: async () => true })
   await story.pass(500)
@@ -23,7 +25,7 @@ async function look(story: RecipeStory, { page: { room } }: SimTab) {
 type Work = (room: Room) => Promise<unknown>
 
 /** Ben and then Ann work alone. Ben returns to Ann, so his browser lists the conflicts. */
-async function meetAfter(ofAnn: Work, ofBen: Work) {
+async function meetAfter(ofAnn: Work, ofBen: Work, words?: Partial<Words>) {
   const story = Object.assign(new RecipeStory('conflicts', abroad), { joinOptions: withoutMailbox })
   const [a, b] = (await story.open(1, 1)) as [SimTab, SimTab]
   await set(story, a, 'title', 'old')
@@ -34,7 +36,7 @@ async function meetAfter(ofAnn: Work, ofBen: Work) {
   await story.settle(ofAnn(ann.page.room))
   const ben = visit(story, withoutMailbox, b)
   await allInOne(story, [ann, ben])
-  return { story, ann, ben, page: await look(story, ben) }
+  return { story, ann, ben, page: await look(story, ben, words) }
 }
 
 const write =
@@ -42,20 +44,22 @@ const write =
   (room) =>
     Promise.all(Object.entries(values).map(([key, value]) => room.store.set(key, value)))
 
-it('shows one conflict at a time, with both whole values and no author', async () => {
+it('shows one conflict at a time, with the place that differs and no author', async () => {
   const long = '<b>word</b> '.repeat(20)
   const { story, ann, page } = await meetAfter(
-    write({ a: `${long}1`, b: new Set([1]) }),
-    write({ a: `${long}2`, b: new Set([2]) }),
+    write({ a: `${long}1${long}`, b: new Set([1]) }),
+    write({ a: `${long}2${long}`, b: new Set([2]) }),
   )
   expect(page.texts('.notice')).toEqual([expect.not.stringMatching(/\b(you|your|yours|mine)\b/i)])
-  expect(page.texts('h2, dd')).toEqual(['Two changes collided', `${long}1`, `${long}2`])
+  const around = (place: string) => `…${long.slice(-30)}${place}${long.slice(0, 30)}…`
+  expect(page.texts('h2, h2 + p, dd')).toEqual(['Two changes collided', '1 of 2', around('1'), around('2')])
+  expect(page.texts('mark')).toEqual(['1', '2'])
   for (const clicks of [1, 2]) await page.press('Use the unsaved value', { clicks })
   expect(page.texts('h2, dd')).toEqual(['Two changes collided', '1', '2'])
   await page.press('Keep the current value')
   expect([page.texts('.notice'), await storeOf(story, ann)]).toEqual([
     [],
-    { title: 'old', a: `${long}2`, b: new Set([1]) },
+    { title: 'old', a: `${long}2${long}`, b: new Set([1]) },
   ])
 })
 
@@ -100,7 +104,78 @@ it('shows a key and a record in words, without a time, a UUID or JSON', async ()
   const { page } = await meetAfter(card('Milk'), card('Tea'))
   expect(page.texts('.notice p')[0]).toContain('“card”')
   expect(page.texts('dt')).toEqual(['Current', 'Unsaved'])
-  expect(page.texts('dd')).toEqual(['Milk', 'Tea'].map((title) => `by: #1b9d, tags: (a, b), title: ${title}`))
+  expect(page.texts('dd')).toEqual(['title: Milk', 'title: Tea'])
+})
+
+it("shows each field that differs on a line of its own, under the app's title of the key", async () => {
+  const card = (title: string, x: number, more: object) =>
+    write({ 'card/k3j9x': { title, notes: 'same', at: { x, y: 1 }, photo: Uint8Array.of(x), ...more } })
+  const keyTitle = (_key: string, value: unknown) => `the card ${Object(value).title}`
+  const { page } = await meetAfter(card('Milk', 1, { tags: ['a', 'b'] }), card('Tea', 2, {}), { keyTitle })
+  expect(page.texts('.notice > p')[0]).toContain('“the card Milk”')
+  expect(page.texts('dd > div').sort()).toEqual([
+    ...['at › x: 1', 'at › x: 2', 'photo: 1 bytes of data', 'photo: 1 bytes of data'],
+    ...['tags: (none)', 'tags: a, b', 'title: Milk', 'title: Tea'],
+  ])
+})
+
+it('keeps all current values at once', async () => {
+  const { story, ann, ben, page } = await meetAfter(write({ a: 1, b: 1, c: 1 }), write({ a: 2, b: 2, c: 2 }))
+  await page.press('Keep all 3 current values')
+  expect([page.texts('.notice'), ben.page.room.unmerged.current]).toEqual([[], []])
+  expect(await storeOf(story, ann)).toEqual({ title: 'old', a: 1, b: 1, c: 1 })
+})
+
+const move =
+  (to: string): Work =>
+  (room) =>
+    room.store.transact({
+      then: [
+        { set: 'todo', value: [] },
+        { set: to, value: ['milk'] },
+      ],
+    })
+
+it.each([
+  ['Keep the current value', { todo: ['milk', 'tea'] }],
+  ['Use the unsaved value', { todo: [], done: ['milk'] }],
+])("asks once about a card's move, which is all or nothing: %s", async (answer, board) => {
+  const { story, ann, page } = await meetAfter(write({ todo: ['milk', 'tea'] }), move('done'))
+  expect(page.texts('h3').sort()).toEqual(['done', 'todo'])
+  expect(page.texts('.notice button')).toEqual(['Keep the current value', 'Use the unsaved value'])
+  await page.press(answer)
+  expect([page.texts('.notice'), await storeOf(story, ann)]).toEqual([[], { title: 'old', ...board }])
+})
+
+it('writes no part of a move if one of its keys has changed again', async () => {
+  const { story, ann, page } = await meetAfter(write({ todo: ['tea'] }), move('done'))
+  story.watch(ann.page.room.store.set('done', ['jam']))
+  await page.press('Use the unsaved value')
+  expect(await storeOf(story, ann)).toEqual({ title: 'old', todo: ['tea'], done: ['jam'] })
+  expect(page.texts('.notice').join()).toContain('Please choose again')
+})
+
+it('writes tied moves that fill more than one transaction', async () => {
+  const columns = Array.from({ length: 140 }, (_, i) => `column ${i}`)
+  const moves: Work = (room) => Promise.all(columns.map((column) => move(column)(room)))
+  const { story, ann, page } = await meetAfter(write({ todo: ['tea'] }), moves)
+  await page.press('Use the unsaved value')
+  expect([page.texts('.notice'), Object.keys(await storeOf(story, ann)).length]).toEqual([[], 142])
+})
+
+it.each([
+  ['a key', write({ todo: ['jam'] }), 'todo'],
+  ['one key of a move', move('done'), 'done'],
+])('replaces no text that a colleague is editing, and says which person that is: %s', async (_what, ofBen, key) => {
+  const { story, ann, page } = await meetAfter(write({ todo: ['tea'] }), ofBen)
+  await story.settle(namesOf(ann.page.room).get(ann.page.room.user).set('Ann'))
+  const lock = await story.settle(ann.page.room.locks.acquire(key))
+  await page.press('Use the unsaved value')
+  expect(page.texts('.warning')).toEqual(['Ann is editing this right now. Please choose again afterwards.'])
+  expect(await storeOf(story, ann)).toEqual({ title: 'old', todo: ['tea'] })
+  await story.settle(lock.release())
+  await page.press('Use the unsaved value')
+  expect([page.texts('.notice'), await get(story, ann, 'todo')]).toEqual([[], key === 'todo' ? ['jam'] : []])
 })
 
 it('without a server, says that a waiting write is not saved, and offers a way out', async () => {

@@ -1,76 +1,101 @@
 /** Asks about the writes of `room.unmerged`. A browser also lists those of people that it worked with, so no text names an author. */
+import { peerOf } from '../../client/entry-peer.js'
 import type { Unmerged } from '../../client/unmerged.js'
 import { isCopyId } from '../../shared/reducer-copy.js'
-import type { Value } from '../../shared/value.js'
 import type { AnyRoom } from '../opened.js'
+import { observePeople } from '../people.js'
 import type { Words } from '../words.js'
+import { type Choice, writeUnsaved } from '../write-unsaved.js'
 import { element, fill } from './dom.js'
+import { differences, inWords, keyInWords } from './in-words.js'
 import { notice, type Question } from './notice.js'
 
-const uuid = /([\da-f]{4})[\da-f]{4}(?:-[\da-f]{4}){3}-[\da-f]{12}/g
+/** The writes of one question: a single one, or all that transactions have tied together. */
+type Change = readonly Unmerged[]
 
-/** Shows one write at a time, beside the room's current value. */
+/** Shows one change at a time, beside the room's current values. */
 export function showConflicts(room: AnyRoom, words: Words, parent: HTMLElement): void {
-  let shown: Unmerged | undefined
-  let stop: (() => void) | undefined
+  let shown: Change = []
+  let count = 0
+  let showing: AbortController | undefined
   room.unmerged.subscribe((writes) => {
-    // Comity decides on a pending write by itself.
-    const write = writes.find(({ reason }) => reason !== 'pending')
-    if (write === shown) return
-    shown = write
-    stop?.()
+    const changes = changesOf(room, writes)
+    const [change = []] = changes
+    if (count === changes.length && change.length === shown.length && change.every((one, i) => one === shown[i])) return
+    ;[shown, count] = [change, changes.length]
+    showing?.abort()
+    showing = new AbortController()
     fill(parent)
-    if (!write) return
-    const [view, failure] = [room.store.observe(write.key), element('p', 'warning')]
-    stop = view.subscribe((current) => {
-      if (view.isLoaded) fill(parent, notice(words, questionOf(room, words, write, current), failure))
-    })
+    const [views, failure] = [change.map(({ key }) => room.store.observe(key)), element('p', 'warning')]
+    let drawn: readonly Choice[] = []
+    function draw(): void {
+      // New buttons would swallow a press that is under way.
+      if (
+        views.some(({ isLoaded }) => !isLoaded) ||
+        views.every((view, i) => drawn[i] && drawn[i].current === view.current)
+      )
+        return
+      drawn = change.map((write, i) => ({ write, current: views[i]?.current }))
+      fill(parent, notice(words, questionOf(room, words, drawn, changes), failure))
+    }
+    for (const view of views) view.subscribe(draw, showing)
   })
 }
 
-function questionOf(room: AnyRoom, words: Words, write: Unmerged, current: { value: Value } | undefined): Question {
-  const { id, kind, key, value, reason } = write
-  const keep = (): Promise<void> => room.dismiss([id])
-  async function replace(): Promise<unknown> {
-    const { succeeded } = await room.store.transact({
-      compare: [current ? { key, value: current.value } : { key, exists: false }],
-      then: [kind === 'key' ? { set: key, value } : { delete: key }],
-    })
-    return succeeded ? keep() : words.changedAgain
+function changesOf(room: AnyRoom, writes: readonly Unmerged[]): Change[] {
+  const [changes, ties] = [new Map<string, Unmerged[]>(), peerOf(room).unmerged.ties()]
+  for (const write of writes) {
+    // Comity decides on a pending write by itself.
+    if (write.reason === 'pending') continue
+    const tie = (isWritable(write) && ties.get(write.id)) || write.id
+    changes.set(tie, changes.get(tie) ?? [])
+    changes.get(tie)?.push(write)
   }
-  const name = keyInWords(key) || words.someEntry
-  const about =
-    reason === 'limit'
-      ? { title: words.full, text: words.didNotFit(name) }
-      : { title: words.collided, text: words.setAside(name) }
-  const keeping = [words.keepCurrent, keep] as const
-  // The copy of a game is no value for its key.
-  if (isCopyId(id)) return { ...about, choices: [keeping] }
-  const unsaved = [words.unsavedValue, kind === 'deletion' ? words.deleted : inWords(value, words)] as const
-  // Only the app knows whether two counts add up.
-  if (kind === 'counter') return { ...about, values: [unsaved], choices: [keeping] }
-  const values = [[words.currentValue, inWords(current?.value, words)], unsaved] as const
-  return { ...about, values, choices: [keeping, [words.useUnsaved, replace]] }
+  return [...changes.values()]
 }
 
-/** Leaves out UUIDs and times in ms, with the marks that join them to the rest. */
-function keyInWords(key: string): string {
-  const parts = key.replace(uuid, '/').split(/\/|\d{13,}/)
-  return parts
-    .map((part) => part.replace(/^[-_.:\s]+|[-_.:\s]+$/g, ''))
-    .filter(Boolean)
-    .join(' ')
+/** Only the app knows whether two counts add up, and the copy of a game is no value for its key. */
+function isWritable({ id, kind }: Unmerged): boolean {
+  return kind !== 'counter' && !isCopyId(id)
 }
 
-/** The whole value, since two values may differ only at their ends. An id keeps its first four digits. */
-function inWords(value: unknown, words: Words): string {
-  if (value === undefined || value === null) return words.none
-  if (value instanceof Date) return value.toLocaleString()
-  if (value instanceof ArrayBuffer || ArrayBuffer.isView(value)) return words.bytes(value.byteLength)
-  if (typeof value !== 'object') return String(value).replace(uuid, '#$1') || words.empty
-  const part = (inner: unknown): string =>
-    inner && typeof inner === 'object' ? `(${inWords(inner, words)})` : inWords(inner, words)
-  if (Array.isArray(value) || value instanceof Set) return [...value].map(part).join(', ') || words.empty
-  const fields = value instanceof Map ? [...value] : Object.entries(value)
-  return fields.map(([name, inner]) => `${part(name)}: ${part(inner)}`).join(', ') || words.empty
+function questionOf(room: AnyRoom, words: Words, choices: readonly Choice[], all: readonly Change[]): Question {
+  const writes = choices.map(({ write }) => write)
+  const keep = (kept: Change): Promise<void> => room.dismiss(kept.map(({ id }) => id))
+  async function replace(): Promise<unknown> {
+    const outcome = await writeUnsaved(room, choices)
+    if (outcome === 'written') return keep(writes)
+    if (outcome === 'changed') return words.changedAgain
+    return words.beingEdited(observePeople(room).current.get(outcome.editor)?.name ?? words.unnamed)
+  }
+  const titles = choices.map(
+    ({ write: { key, value }, current }) =>
+      words.keyTitle(key, current?.value ?? value) || keyInWords(key) || words.someEntry,
+  )
+  const name = [...new Set(titles)].slice(0, 3).join(', ') + (new Set(titles).size > 3 ? ', …' : '')
+  const isFull = writes.some(({ reason }) => reason === 'limit')
+  return {
+    title: isFull ? words.full : words.collided,
+    count: all.length > 1 ? words.conflicts(all.length) : undefined,
+    text: isFull ? words.didNotFit(name) : words.setAside(name),
+    details: choices.flatMap((choice, i) => [
+      ...(choices.length > 1 ? [element('h3', '', titles[i])] : []),
+      ...valuesOf(words, choice),
+    ]),
+    choices: [
+      [words.keepCurrent, () => keep(writes)],
+      ...(writes.every(isWritable) ? [[words.useUnsaved, replace] as const] : []),
+      ...(all.length > 1 ? [[words.keepAll(all.length), () => keep(all.flat())] as const] : []),
+    ],
+  }
+}
+
+function valuesOf(words: Words, { write, current }: Choice): HTMLElement[] {
+  const row = (label: string, lines: readonly (HTMLElement | string)[]): HTMLElement =>
+    // A long value scrolls, which a keyboard can do only with the focus.
+    element('dl', '', element('dt', '', label), Object.assign(element('dd', '', ...lines), { tabIndex: 0 }))
+  if (isCopyId(write.id)) return []
+  if (write.kind === 'counter') return [row(words.unsavedValue, [inWords(write.value, words)])]
+  const [now, unsaved] = differences(current?.value, write.value, words)
+  return [row(words.currentValue, now), row(words.unsavedValue, write.kind === 'deletion' ? [words.deleted] : unsaved)]
 }

@@ -2,19 +2,29 @@
 import type { Words } from '../words.js'
 import { button, element, field, isOnThisComputer, live } from './dom.js'
 
+export function linkField(link: string): HTMLInputElement {
+  const input = Object.assign(element('input'), { readOnly: true, value: link, onfocus: () => input.select() })
+  return input
+}
+
+/** Resolves with a text that says whether it has worked. */
+export async function copyLink(words: Words, input: HTMLInputElement): Promise<string> {
+  try {
+    await navigator.clipboard.writeText(input.value)
+    return words.copied
+  } catch {
+    input.focus()
+    return words.notCopied
+  }
+}
+
 /** `hasSignaling`: without it only tabs of one browser meet. */
 export function invitePanel(words: Words, link: string, hasSignaling: boolean): HTMLElement {
-  const input = Object.assign(element('input'), { readOnly: true, value: link, onfocus: () => input.select() })
+  const input = linkField(link)
   const hint = live('p', 'status', 'quiet')
   hint.textContent = !hasSignaling ? words.tabsHint : isOnThisComputer() ? words.localhostHint : words.inviteHint
   async function copy(): Promise<void> {
-    try {
-      await navigator.clipboard.writeText(link)
-      hint.textContent = words.copied
-    } catch {
-      input.focus()
-      hint.textContent = words.notCopied
-    }
+    hint.textContent = await copyLink(words, input)
   }
   // A person who closes the system's sheet has chosen not to share.
   const share = (): unknown =>

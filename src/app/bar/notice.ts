@@ -4,8 +4,11 @@ import { button, element, live } from './dom.js'
 
 export interface Question {
   readonly title?: string
+  /** Stands beside the title. */
+  readonly count?: string | undefined
   readonly text: string
-  readonly values?: readonly (readonly [label: string, value: string])[]
+  /** They stand between the text and the buttons. */
+  readonly details?: readonly HTMLElement[]
   /** A choice may resolve with a text that says why it did not work. */
   readonly choices: readonly (readonly [label: string, choose: () => unknown])[]
 }
@@ -13,7 +16,7 @@ export interface Question {
 /** `failure` shows why a choice has failed. A caller passes its own if that should outlast the box. */
 export function notice(
   words: Words,
-  { title, text, values = [], choices }: Question,
+  { title, count, text, details = [], choices }: Question,
   failure: HTMLElement = element('p', 'warning'),
 ): HTMLElement {
   const box = live('div', 'alert', 'notice')
@@ -23,9 +26,8 @@ export function notice(
       if (clicks < 2) void attempt(words, box, failure, choose)
     }),
   )
-  if (title) box.append(element('h2', '', title))
-  box.append(element('p', '', text))
-  for (const [label, value] of values) box.append(element('dl', '', element('dt', '', label), element('dd', '', value)))
+  if (title) box.append(element('div', 'line', element('h2', '', title), count && element('p', 'quiet', count)))
+  box.append(element('p', '', text), element('div', 'details', ...details))
   box.append(element('div', 'buttons', ...buttons), failure)
   return box
 }

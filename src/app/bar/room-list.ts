@@ -6,6 +6,7 @@ import type { OtherRooms } from '../other-rooms.js'
 import { type KnownRoom, listRooms, makeRoom, outlastsPage } from '../rooms.js'
 import type { Words } from '../words.js'
 import { button, element, fill, live } from './dom.js'
+import { copyLink, linkField } from './invite.js'
 import { attempt, notice } from './notice.js'
 import { go, pasteForm } from './paste-form.js'
 
@@ -62,21 +63,24 @@ function otherRow(words: Words, others: OtherRooms, room: KnownRoom, href: strin
     event.preventDefault()
     go(href)
   }
-  const [warning, problem, question] = [element('p', 'warning'), live('p', 'alert', 'warning'), element('div')]
+  const [warning, question] = [element('p', 'warning'), element('div')]
   const about = element('div', '', link, element('p', 'quiet', words.lastOpened(new Date(room.openedAt))), warning)
-  const removing = button(words.remove, ({ detail: clicks }) => {
-    // The second half of a double click would remove the room that moves up.
-    if (clicks > 1) return
-    if (others.warnings.has(secret)) ask()
-    else void attempt(words, row, problem, () => remove({ ifSaved: true }))
-  })
+  // The second half of a double click would ask about the room that moves up.
+  const removing = button(words.remove, ({ detail: clicks }) => clicks < 2 && ask(others.warnings.has(secret)))
   removing.setAttribute('aria-description', link.textContent ?? '')
-  const row = element('li', '', element('div', 'line', about, removing), problem, question)
+  const row = element('li', '', element('div', 'line', about, removing), question)
 
-  function ask(): void {
-    const keep = [words.keep, () => fill(question)] as const
-    const anyway = [words.removeAnyway, () => remove({ acceptDataLoss: true })] as const
-    fill(question, notice(words, { text: words.removeUnsent, choices: [keep, anyway] }))
+  /** This browser may have the only key of the room, so a saved room gets a question too. */
+  function ask(isUnsent: boolean): void {
+    const input = linkField(href)
+    const choices = [
+      [words.copyLink, () => copyLink(words, input)],
+      [words.keep, () => fill(question)],
+      [words.removeAnyway, () => remove(isUnsent ? { acceptDataLoss: true } : { ifSaved: true })],
+    ] as const
+    const text = isUnsent ? `${words.removeUnsent} ${words.removeRoom}` : words.removeRoom
+    fill(question, notice(words, { text, details: [element('label', '', words.inviteLink, input)], choices }))
+    row.scrollIntoView?.({ block: 'nearest' })
   }
 
   async function remove(how: Parameters<OtherRooms['remove']>[1]): Promise<unknown> {
@@ -85,7 +89,7 @@ function otherRow(words: Words, others: OtherRooms, room: KnownRoom, href: strin
       fill(row)
       return row.remove()
     } catch (error) {
-      if (error instanceof UnsentWorkError) return ask()
+      if (error instanceof UnsentWorkError) return ask(true)
       if (error instanceof ComityError && error.code === 'conflict') return words.openInOtherTab
       throw error
     }
@@ -94,8 +98,8 @@ function otherRow(words: Words, others: OtherRooms, room: KnownRoom, href: strin
   function warn(): void {
     const key = others.warnings.get(secret)
     warning.textContent = key ? words[key] : ''
-    // A question about unsent work ends when that work is sent.
-    if (!key) fill(question)
+    // An open question no longer speaks of unsent work once that is sent.
+    if (!key && question.firstChild) ask(false)
   }
   warn()
   return { row, warn }
