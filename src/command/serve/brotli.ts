@@ -59,7 +59,7 @@ export class BrotliCopies {
 }
 
 /** A deploy can keep a file's size and date, but not the time of its inode's change. */
-function versionOf({ dev, ino, size, mtimeMs, ctimeMs }: Stats): string {
+export function versionOf({ dev, ino, size, mtimeMs, ctimeMs }: Stats): string {
   return [dev, ino, size, mtimeMs, ctimeMs].join()
 }
 

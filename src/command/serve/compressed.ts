@@ -33,17 +33,23 @@ export class CompressedSender {
   }
 
   /**
-   * Answers a GET or HEAD for the file at `path`. Resolves with false if the caller has to send the plain file, and
-   * has then set only `Vary`. Rejects if the connection or the disk fails during the answer.
+   * Answers a GET or HEAD for the file at `path`, whose content `tag` names. Resolves with false if the caller has to
+   * send the plain file, and has then set only `Vary`. Rejects if the connection or the disk fails during the answer.
    */
-  async send(request: IncomingMessage, response: ServerResponse, path: string, stats: Stats): Promise<boolean> {
+  async send(
+    request: IncomingMessage,
+    response: ServerResponse,
+    path: string,
+    stats: Stats,
+    tag: string,
+  ): Promise<boolean> {
     const type = types[extname(path).toLowerCase()]
     if (!type || stats.size < bytesMin) return false
     response.setHeader('vary', 'accept-encoding')
     if (plainHeaders.some((name) => name in request.headers)) return false
     const [takesBrotli, takesGzip] = [accepts(request, 'br'), accepts(request, 'gzip', '*')]
     const copy = takesBrotli ? this.#brotli.get(path, stats) : undefined
-    const etagOf = (encoding: string): string => `W/"${stats.size}-${stats.mtimeMs}-${encoding}"`
+    const etagOf = (encoding: string): string => `W/"${tag}-${encoding}"`
     // A browser keeps the encoding that it has, also after a restart of this server.
     const etags = [...(takesBrotli ? [etagOf('br')] : []), ...(takesGzip ? [etagOf('gzip')] : [])]
     const cached = etags.find((etag) => hasCached(request, etag))

@@ -5,6 +5,7 @@ import { type IncomingMessage, type RequestListener, type ServerResponse, STATUS
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { CompressedSender } from './compressed.js'
 import { send } from './send.js'
+import { ContentTags } from './tags.js'
 
 /**
  * The types of the files that Unity builds with `.br` or `.gz` appended, and that the browser has to unpack. Any other
@@ -25,6 +26,7 @@ const encodings = { '.br': 'br', '.gz': 'gzip' }
  */
 export async function serveFiles(directory: string, gzipStreams?: number): Promise<RequestListener> {
   const compressed = new CompressedSender(gzipStreams)
+  const tags = new ContentTags()
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     if (request.method !== 'GET' && request.method !== 'HEAD') return end(response, 405, { allow: 'GET, HEAD' })
     const [, path = '', query = ''] = /^([^?]*)(.*)$/s.exec(request.url ?? '') ?? []
@@ -42,9 +44,13 @@ export async function serveFiles(directory: string, gzipStreams?: number): Promi
     if (!stats.isFile()) return end(response, 404)
     // A browser asks each time whether its copy is current, so that a reload shows a new build.
     response.setHeader('cache-control', 'no-cache').setHeader('x-content-type-options', 'nosniff')
-    if (await compressed.send(request, response, join(directory, decodeURIComponent(encoded)), stats)) return
+    const file = join(directory, decodeURIComponent(encoded))
+    const tag = await tags.get(file, stats)
+    if (await compressed.send(request, response, file, stats, tag)) return
     nameEncoding(response, encoded)
-    send(request, encoded, { root: directory, index: false }).pipe(response)
+    response.setHeader('etag', `"${tag}"`)
+    // Without a date in the answer, no date in `If-Modified-Since` or `If-Range` confirms an old copy.
+    send(request, encoded, { root: directory, index: false, lastModified: false }).pipe(response)
   }
   return (request, response) => {
     request.resume()

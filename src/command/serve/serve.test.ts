@@ -197,6 +197,34 @@ describe('compression', () => {
     }
   })
 
+  it.each([
+    ['a small page', 'dated.html', 10],
+    ['a compressed script', 'dated.js', 2_000],
+    ['a large video', 'dated.mp4', 9_000_000],
+  ])('confirms no earlier build of %s, on a host that gives all files one date', async (_kind, file, size) => {
+    const deploy = (letter: string): void => {
+      writeFileSync(at(`app/${file}`), letter.repeat(size))
+      utimesSync(at(`app/${file}`), 1, 1)
+    }
+    deploy('a')
+    const [{ etag = '' }, date] = [(await get(`/${file}`)).headers, new Date(1_000).toUTCString()]
+    const { etag: plain = '' } = (await get(`/${file}`, { range: 'bytes=0-0' })).headers
+    const statuses = (...conditions: Record<string, string>[]) =>
+      Promise.all(conditions.map(async (headers) => (await get(`/${file}`, headers)).status))
+    const byTag = [{ 'if-none-match': etag }, { range: 'bytes=1-', 'if-range': plain }]
+    expect(await statuses(...byTag)).toEqual([304, 206])
+    deploy('b')
+    expect(await statuses(...byTag)).toEqual([200, 200])
+    const since = { 'if-modified-since': date, 'accept-encoding': 'identity' }
+    expect(await statuses(since, { range: 'bytes=1-', 'if-range': date })).toEqual([200, 200])
+  })
+
+  it('confirms a file that a deploy has written again with the same content', async () => {
+    const { etag = '' } = (await get('/long.css')).headers
+    writeFileSync(at('app/long.css'), script)
+    expect((await get('/long.css', { 'if-none-match': etag })).status).toBe(304)
+  })
+
   it('sends plain files while all compressors serve stalled clients, and compresses again when those have gone', async () => {
     // Noise does not shrink, so it fills the buffers of a socket.
     writeFileSync(at('app/noise.wasm'), randomBytes(16_000_000))
