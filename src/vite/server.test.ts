@@ -1,12 +1,22 @@
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readdirSync, realpathSync, writeFileSync } from 'node:fs'
+import { type IncomingMessage, request } from 'node:http'
 import { connect } from 'node:http2'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { createServer, type InlineConfig, mergeConfig, normalizePath, preview, type ViteDevServer } from 'vite'
-import { expect, it, onTestFinished, vi } from 'vitest'
-import { WebSocket } from 'ws'
+import {
+  createLogger,
+  createServer,
+  type InlineConfig,
+  mergeConfig,
+  normalizePath,
+  preview,
+  type ServerOptions,
+  type ViteDevServer,
+} from 'vite'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { type ClientOptions, WebSocket } from 'ws'
 import { keptCertificate } from '../command/serve/certificate.js'
 import { httpStorage } from '../mailbox/http.js'
 import { box, copyOf, newFolder, put, start } from '../signaling/mailbox/test-mailbox.js'
@@ -74,16 +84,98 @@ it('answers over https, where a mailbox request comes by HTTP/2', async () => {
   const root = newFolder()
   const https = await keptCertificate(join(root, 'own.pem'), [], expect.fail)
   const origin = originOf(await startDev(root, { server: { https } }))
-  const socket = new WebSocket(socketOf(origin), { ca: https.cert })
+  // With a certificate, Vite takes any name of a host.
+  const page = { host: 'laptop.example', origin: 'https://laptop.example' }
+  const socket = new WebSocket(socketOf(origin), {
+    ca: https.cert,
+    headers: page,
+    servername: 'localhost',
+  } as ClientOptions)
   await once(socket, 'open')
   socket.close()
   const session = connect(origin, { ca: https.cert })
   onTestFinished(() => session.destroy())
   const post = (body: string) =>
-    text(session.request({ ':method': 'POST', ':path': `/signal?${mailboxQuery}` }).end(body))
+    text(
+      session
+        .request({
+          ':method': 'POST',
+          ':path': `/signal?${mailboxQuery}`,
+          ':authority': page.host,
+          origin: page.origin,
+        })
+        .end(body),
+    )
   const head = { room: 'room', box, id: copy.id }
   await post(`${headLine({ ...head, type: 'put', bytes: copy.bytes.length, replaces: [] })}minutes`)
   expect(await post(headLine({ ...head, type: 'get' }))).toMatch(/\nminutes$/)
+})
+
+/** The statuses of a handshake and of a write into the mailbox, with these headers of a browser. */
+async function statusesOf(origin: string, headers: Record<string, string>): Promise<unknown[]> {
+  const socket = new WebSocket(socketOf(origin), { headers })
+  const answers = [once(socket, 'upgrade'), once(socket, 'unexpected-response').then((all) => all.slice(1))]
+  const [handshake] = (await Promise.race(answers)) as [IncomingMessage]
+  socket.on('error', () => {}).terminate()
+  const head = headLine({ room: 'room', box, id: copy.id, type: 'put', bytes: copy.bytes.length, replaces: [] })
+  const sent = request(`${origin}/signal?${mailboxQuery}`, { method: 'POST', headers, agent: false })
+  const [written] = (await once(sent.end(`${head}minutes`), 'response')) as [IncomingMessage]
+  return [handshake.statusCode, written.resume().statusCode]
+}
+
+describe("Vite's rules for hosts and origins", () => {
+  const [letIn, refused] = [
+    [101, 200],
+    [403, 403],
+  ]
+  const other = { origin: 'https://other.example' }
+  const pageAt = (host: string): Record<string, string> => ({ host, origin: `http://${host}` })
+
+  it.each(['dev', 'preview'])('keep another site out of %s, and the terminal names the setting', async (kind) => {
+    const [root, warnOnce] = [newFolder(), vi.fn()]
+    const more = { customLogger: { ...createLogger('silent'), warnOnce } }
+    const server = kind === 'dev' ? await startDev(root, more) : await preview(configOf(root, more))
+    onTestFinished(() => server.close())
+    const [origin, section] = [originOf(server), kind === 'dev' ? 'server' : 'preview']
+    for (const [headers, words] of [
+      [other, `"https://other.example" to ${section}.cors.origin`],
+      [{ origin: 'null' }, `"null" to ${section}.cors.origin`],
+      [pageAt('other.example:5173'), `"other.example" to ${section}.allowedHosts`],
+      [{ host: 'localhost.example' }, `"localhost.example" to ${section}.allowedHosts`],
+    ] as const) {
+      expect(await statusesOf(origin, headers)).toEqual(refused)
+      expect(warnOnce).toHaveBeenLastCalledWith(expect.stringContaining(words))
+    }
+    expect(await mailboxOf(origin).list(box)).toEqual([])
+    for (const headers of [
+      { origin },
+      { origin: 'http://localhost:3000' },
+      ...['192.0.2.7:5173', '[2001:db8::7]:5173', 'app.localhost'].map(pageAt),
+      // A tunnel that replaces `Host`.
+      { ...other, 'x-forwarded-host': 'other.example' },
+    ])
+      expect(await statusesOf(origin, headers), JSON.stringify(headers)).toEqual(letIn)
+  })
+
+  it.each<[ServerOptions, Record<string, string>, number[]]>([
+    [{ allowedHosts: ['laptop.example'] }, pageAt('laptop.example:5173'), letIn],
+    [{ allowedHosts: ['.laptop.example'] }, pageAt('a.laptop.example'), letIn],
+    [{ allowedHosts: ['.laptop.example'] }, pageAt('mylaptop.example'), refused],
+    [{ allowedHosts: true }, pageAt('laptop.example'), letIn],
+    [{ allowedHosts: true }, other, refused],
+    [{ cors: true }, other, letIn],
+    [{ cors: true }, pageAt('laptop.example'), refused],
+    [{ cors: false }, { origin: 'http://localhost:3000' }, refused],
+    [{ cors: false }, pageAt('localhost:3000'), letIn],
+    [{ cors: { origin: '*' } }, other, letIn],
+    [{ cors: { origin: other.origin } }, other, letIn],
+    [{ cors: { origin: 'https://third.example' } }, other, refused],
+    [{ cors: { origin: ['https://third.example', /other\.example$/] } }, other, letIn],
+    [{ cors: { origin: (origin, done) => void setImmediate(done, null as never, origin ?? false) } }, other, letIn],
+    [{ cors: { origin: (_origin, done) => done(new Error('refused'), true) } }, other, refused],
+  ])('follow %o for %j', async (server, headers, statuses) => {
+    expect(await statusesOf(originOf(await startDev(newFolder(), { server })), headers)).toEqual(statuses)
+  })
 })
 
 it.each(['/signal', '^/sig'])("leaves the path to the app's proxy %s", async (key) => {

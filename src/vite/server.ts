@@ -2,6 +2,7 @@
 import type { Server } from 'node:http'
 import type { HttpServer, Plugin, ResolvedConfig } from 'vite'
 import { createSignalingServer } from '../signaling/server/server.js'
+import { guard } from './guard.js'
 import { hideMailboxes, prepareMailbox } from './mailbox-folder.js'
 
 /** The default of `openRoom` and of `comity serve`. Neither follows Vite's `base`. */
@@ -27,6 +28,7 @@ async function attach(http: HttpServer, config: ResolvedConfig, kind: 'dev' | 'p
   const mailbox = { directory: await prepareMailbox(config.root, kind) }
   // With `https` it is a server for HTTP/2, which takes WebSockets over HTTP/1.1.
   const server = await createSignalingServer({ server: http as Server, path, mailbox })
+  guard(http, path, config, kind === 'dev' ? 'server' : 'preview')
   afterClose(http as Server, () =>
     server.close().catch(({ message }: Error) => config.logger.warn(`comity: ${message}`)),
   )
