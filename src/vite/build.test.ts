@@ -30,7 +30,8 @@ async function buildApp(files: Record<string, string>, more: InlineConfig = {}, 
   const cwd = vi.spyOn(process, 'cwd').mockReturnValue(root)
   onTestFinished(() => cwd.mockRestore())
   const lines: string[] = []
-  const customLogger = { ...createLogger('silent'), info: (line: string) => void lines.push(line) }
+  const print = (line: string): void => void lines.push(line)
+  const customLogger = { ...createLogger('silent'), info: print, warn: print }
   const input = Object.keys(files).map((file) => join(root, file))
   const usual: InlineConfig = {
     ...{ root, configFile: false, logLevel: 'silent', customLogger, plugins: [emptyWorker, comity(options)] },
@@ -100,6 +101,14 @@ describe('the printed command', () => {
   it('is that of a signaling server for a base that comity serve does not have', async () => {
     const { printed } = await buildApp(page, { base: '/app/' })
     expect(printed()).toMatch(/Serve dist at \/app\/.*npx --no comity signal --mailbox \.mailbox\/serve\n$/s)
+  })
+
+  it('is that of a signaling server if a framework writes the pages, and a library has none', async () => {
+    const script = { 'a.js': 'export default 1' }
+    const { printed } = await buildApp(script)
+    expect(printed()).toMatch(/npx --no comity signal .*--port 4444 .*server: 'ws:\/\/127.0.0.1:4444'/s)
+    const library = await buildApp(script, { build: { lib: { entry: 'a.js', formats: ['es'] } } })
+    expect(library.printed()).not.toContain('npx')
   })
 
   it('is left out with printCommand: false', async () => {

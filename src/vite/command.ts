@@ -1,32 +1,47 @@
-/** Ends a build with the command that serves it. */
+/** Prints the command of a server: at the end of a build, and where the plugin starts none. */
 import { relative } from 'node:path'
 import process from 'node:process'
 import type { Plugin, ResolvedConfig } from 'vite'
+import { signalingPortDefault } from '../signaling/server/server.js'
 import { prepareMailbox } from './mailbox-folder.js'
 
 /** Without `--no`, npx would install the package `comity` of the npm registry, which is another project. */
 const program = 'npx --no comity'
 
 export function commandHooks(): Pick<Plugin, 'writeBundle' | 'closeBundle'> {
-  /** The folder into which the build has written pages. A failed build, a library and a server's code have none. */
-  let written: string | undefined
+  /** What the build has written for browsers. A failed build, a library and a server's code have nothing. */
+  let written: { folder: string; hasPages: boolean } | undefined
   return {
     writeBundle({ dir }, bundle) {
-      if (Object.keys(bundle).some((name) => name.endsWith('.html'))) written = dir
+      const { consumer, build } = this.environment.config
+      const hasPages = Object.keys(bundle).some((name) => name.endsWith('.html'))
+      if (dir !== undefined && (hasPages || (consumer === 'client' && !build.lib))) written = { folder: dir, hasPages }
     },
     // After other plugins, such as one that writes a service worker.
     closeBundle: {
       order: 'post',
       sequential: true,
       async handler() {
-        const folder = written
+        const output = written
         written = undefined
-        if (folder === undefined || this.meta.watchMode) return
+        if (output === undefined || this.meta.watchMode) return
         const config = this.environment.getTopLevelConfig()
-        config.logger.info(await describe(folder, config))
+        if (output.hasPages) config.logger.info(await describe(output.folder, config))
+        // Astro's preview loads no plugin, so only the build can tell.
+        else warnOfNoServer(config, "a framework's build")
       },
     },
   }
+}
+
+/** It is a warning, since Nuxt hides a build's other lines. */
+export function warnOfNoServer({ logger }: ResolvedConfig, where: string): void {
+  logger.warn(`comity: the plugin gives no server to ${where}. If your app has none, run
+
+  ${program} signal --host 127.0.0.1 --port ${signalingPortDefault} --mailbox .mailbox/serve
+
+and pass { server: 'ws://127.0.0.1:${signalingPortDefault}' } to openRoom. comity({ printCommand: false }) hides this note.
+`)
 }
 
 async function describe(folder: string, { root, base }: ResolvedConfig): Promise<string> {

@@ -6,15 +6,16 @@ import { preloadHooks } from './preload.js'
 import { serverHooks } from './server.js'
 
 export interface ComityPluginOptions {
-  /** False: a build does not print the command that serves it, as in an app that meets elsewhere. Default: true. */
+  /** False: the plugin prints no command for a server, as in an app that meets elsewhere. Default: true. */
   printCommand?: boolean
 }
 
 /**
  * The plugin for `plugins` of a Vite config.
  *
- * - `vite dev` and `vite preview` answer `/signal`, and keep mailboxes in the folder `.mailbox` of the project. They
- *   leave that path alone if the app's own `proxy` takes it, and in middleware mode.
+ * - `vite dev` and `vite preview` answer `/signal`, and keep mailboxes in the folder `.mailbox` of the project. Vite's
+ *   `allowedHosts` and `cors` hold there. They leave that path alone if the app's own `proxy` takes it.
+ * - In middleware mode there is no such server. The plugin prints the command of one, except in Vitest.
  * - A build preloads the chunks that `join` needs.
  * - A build ends with the command that serves it, unless it has `watch` or `printCommand` is false. Pass
  *   `{ printCommand: false }` if the built pages use another server, or if the app prints its own closing words.
@@ -23,7 +24,13 @@ export interface ComityPluginOptions {
  */
 export function comity(options: ComityPluginOptions = {}): Plugin {
   const { printCommand } = readOptions(options)
-  return { name: 'comity', ...configHooks(), ...serverHooks(), ...preloadHooks(), ...(printCommand && commandHooks()) }
+  return {
+    name: 'comity',
+    ...configHooks(),
+    ...serverHooks(printCommand),
+    ...preloadHooks(),
+    ...(printCommand && commandHooks()),
+  }
 }
 
 function readOptions(options: ComityPluginOptions): Required<ComityPluginOptions> {

@@ -22,7 +22,7 @@ import { httpStorage } from '../mailbox/http.js'
 import { box, copyOf, newFolder, put, start } from '../signaling/mailbox/test-mailbox.js'
 import { headLine, mailboxQuery } from '../signaling/mailbox-protocol.js'
 import { RawClient } from '../signaling/test-kit.js'
-import { comity } from './index.js'
+import { type ComityPluginOptions, comity } from './index.js'
 
 const copy = copyOf('minutes')
 const loopback = { host: '127.0.0.1', port: 0 }
@@ -202,6 +202,33 @@ it('writes nothing in middleware mode, and starts no watcher that the app has tu
   onTestFinished(() => server.close())
   expect(server.config.server.watch).toBeNull()
   expect(existsSync(join(root, '.mailbox'))).toBe(false)
+})
+
+describe('in middleware mode', () => {
+  async function warningsOf(more: InlineConfig, options: ComityPluginOptions = {}): Promise<string> {
+    const warn = vi.fn()
+    const own: InlineConfig = {
+      ...{ root: newFolder(), configFile: false, plugins: [comity(options)] },
+      customLogger: { ...createLogger('silent'), warn },
+      server: { middlewareMode: true, ws: false, watch: null },
+    }
+    await (await createServer(mergeConfig(own, more))).close()
+    return warn.mock.calls.join()
+  }
+
+  it('prints the command of a server, and its address for the page', async () => {
+    expect(await warningsOf({})).toMatch(/npx --no comity signal .*--port 4444 .*server: 'ws:\/\/127.0.0.1:4444'/s)
+    expect(await warningsOf({}, { printCommand: false })).toBe('')
+  })
+
+  it.each<[string, InlineConfig]>([
+    ['Vitest', { plugins: [{ name: 'vitest' }] }],
+    ["Astro's helper of a build", { logLevel: 'silent' }],
+    ["Nuxt's second server", { build: { ssr: true } }],
+    ['an app with a proxy for the path', { server: { proxy: { '/signal': 'http://127.0.0.1:1' } } }],
+  ])('prints none in %s', async (_where, more) => {
+    expect(await warningsOf(more)).toBe('')
+  })
 })
 
 it('keeps its folder from browsers, the watcher and git', async () => {

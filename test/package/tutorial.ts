@@ -63,7 +63,7 @@ export async function followTutorial(app: Project): Promise<void> {
     for (const page of [a, b]) await expect(page.getByText('Applause: 2')).toBeVisible()
     expect(await a.evaluate(() => navigator.serviceWorker.getRegistrations())).toEqual([])
   })
-  await app.run('npm', 'test')
+  expect(await app.try('npm', 'test')).toMatchObject({ status: 0, text: expect.not.stringContaining('comity signal') })
   await atDesk(app.folder, (desk) => publish(desk, app, sampleWith('VITE_RELAYS')))
 }
 
