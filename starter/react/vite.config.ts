@@ -1,3 +1,4 @@
+import react from '@vitejs/plugin-react'
 import { comity } from 'comity/vite'
 import { defineConfig } from 'vite'
 import { meeting } from './meeting.ts'
@@ -7,7 +8,7 @@ export default defineConfig(({ mode }) => ({
   // Relative addresses let the build run in any folder of a static host.
   base: './',
   // `npm run lan` builds in the mode `development`. Browsers refuse a service worker with its certificate.
-  plugins: [comity({ printCommand: false }), meeting(), mode !== 'development' && pwa()],
+  plugins: [react(), comity({ printCommand: false }), meeting(), mode !== 'development' && pwa()],
   // Not Vite's 5173 and 4173, where the service worker of Comity's demo or of another app may answer.
   server: { port: 5273 },
   preview: { port: 5274 },
