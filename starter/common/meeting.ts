@@ -15,20 +15,22 @@ export interface Meeting {
  * build by saying how its pages meet.
  */
 export function meeting(): Plugin {
-  let description = ''
+  let lastWords = ''
   return {
     name: 'meeting',
     config({ root = '.', envDir = '.' }, { mode }) {
       const folder = envDir !== false && resolve(root, envDir)
       const lost = folder ? readLostValues(folder, mode) : {}
       const found = readMeeting({ ...loadEnv(mode, folder), ...lost })
-      description = found.description
+      lastWords = found.description
+      if (found.relays.length > 0 && found.servers.includes('/signal'))
+        lastWords += '\nA static host has no /signal. For such a host, leave VITE_SIGNALING empty in .env.production.'
       const mended = Object.entries(lost).map(([name, value]) => [`import.meta.env.${name}`, JSON.stringify(value)])
       return { define: { ...Object.fromEntries(mended), MEETING: JSON.stringify(found) } }
     },
     closeBundle() {
       const { command, logger } = this.environment.config
-      if (command === 'build') logger.info(`\n${description}\n`)
+      if (command === 'build') logger.info(`\n${lastWords}\n`)
     },
   }
 }

@@ -1,14 +1,19 @@
 import react from '@vitejs/plugin-react'
 import { comity } from 'comity/vite'
-import { defineConfig } from 'vite'
+import { defineConfig, loadEnv } from 'vite'
 import { meeting } from './meeting.ts'
 import { pwa } from './pwa.ts'
 
 export default defineConfig(({ mode }) => ({
-  // Relative addresses let the build run in any folder of a static host.
+  // Relative addresses let the build run in any folder of a static host. For routes such as /board/7, set '/'.
   base: './',
-  // `npm run lan` builds in the mode `development`. Browsers refuse a service worker with its certificate.
-  plugins: [react(), comity({ printCommand: false }), meeting(), mode !== 'development' && pwa()],
+  plugins: [
+    react(),
+    comity({ printCommand: loadEnv(mode, import.meta.dirname)['VITE_SIGNALING'] === '/signal' }),
+    meeting(),
+    // `npm run lan` builds in the mode `development`. Browsers refuse a service worker with its certificate.
+    mode !== 'development' && pwa(),
+  ],
   // Not Vite's 5173 and 4173, where the service worker of Comity's demo or of another app may answer.
   server: { port: 5273 },
   preview: { port: 5274 },

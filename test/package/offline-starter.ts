@@ -64,6 +64,11 @@ async function addPackages(app: Project): Promise<void> {
   linkTools(app)
 }
 
+/** The script of the app's `comity`. An offline app has the `.bin` of this repository, where npx does not find it. */
+export function comityOf(app: Project): string {
+  return join(app.folder, 'node_modules/comity', JSON.parse(app.read('node_modules/comity/package.json')).bin.comity)
+}
+
 /** Gives `app` the packages of this repository. */
 export function linkTools(app: Project): void {
   for (const name of readdirSync(join(root, 'node_modules'))) {

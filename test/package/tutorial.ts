@@ -1,4 +1,5 @@
 /** Follows docs/guide/tutorial.md in an app that `comity create` has made. Servers listen on free ports of loopback. */
+import process from 'node:process'
 import type { Page } from '@playwright/test'
 import { encodeQR } from 'qr'
 import { freePort } from '../../scripts/port.js'
@@ -8,6 +9,7 @@ import { blockOf } from '../recipes/blocks.js'
 import { atDesk, type Desk, expect, samplesOf } from '../tools/desk.js'
 import type { Project } from '../tools/project.js'
 import { enterAs, statusOf } from './bar.js'
+import { comityOf } from './offline-starter.js'
 
 /** Works for both templates. */
 export async function followTutorial(app: Project): Promise<void> {
@@ -96,6 +98,14 @@ async function publish(desk: Desk, app: Project, settings: string): Promise<void
     app.write('.env.production', onLoopback)
   }
 
+  // The app as it was made, served as docs/guide/deployment.md says.
+  const [command = 'no command'] = /^npx .*$/m.exec(samplesOf('deployment.md')[0] ?? '') ?? []
+  await build(command)
+  const port = String(await freePort())
+  const args = [comityOf(app), ...command.split(' ').slice(3), '--host', '127.0.0.1', '--port', port]
+  await inviteLater(desk, await app.start(process.execPath, args, `http://127.0.0.1:${port}/`))
+
+  app.write('.env.production', 'VITE_SIGNALING=')
   await build('Only tabs of one browser meet')
   const tab = await a.context().newPage()
   await share({ a, b: tab }, url, 'in one browser')

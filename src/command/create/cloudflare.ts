@@ -21,10 +21,14 @@ export function addCloudflare(folder: string, manifest: Manifest): Manifest {
   edit('wrangler.jsonc', (text) => text.replace('my-app', name))
   edit('tsconfig.json', (text) => text.replace('"vite.config.ts"', '$&, "worker.ts"'))
   edit('vite.config.ts', (text) =>
-    text.replace(
-      /\/\/.*\n( *)base: '\.\/'/,
-      "// With absolute addresses, a route such as /game/7 finds the scripts.\n$1base: '/'",
-    ),
+    text
+      .replace(
+        /\/\/.*\n( *)base: '\.\/'/,
+        "// With absolute addresses, a route such as /game/7 finds the scripts.\n$1base: '/'",
+      )
+      // The Worker is this app's server.
+      .replace(/printCommand: .* \}/, 'printCommand: false }')
+      .replace(', loadEnv', ''),
   )
   edit('.gitignore', (text) => `.wrangler/\n.dev.vars*\n${text}`)
   return {
