@@ -23,16 +23,21 @@ async function openPage({ request }: { request: Request }): Promise<Response> {
 export default defineConfig({
   plugins: [
     // Writes a brotli and a gzip file beside each script.
-    compression({ include: /assets\// }),
+    compression({ include: /hashed\// }),
     // The service worker stores the build, and each photo that a member has seen, so that the app opens offline.
     VitePWA({
       manifest: false,
       injectRegister: false,
+      showMaximumFileSizeToCacheInBytesWarning: true,
       workbox: {
         skipWaiting: true,
         clientsClaim: true,
         // Comity uses this second copy of its worker only under a policy that forbids `blob:`.
         globIgnores: ['**/worker-????????.js'],
+        // Each visitor downloads what is stored. The build names a file above 20 MB, which then needs the network.
+        maximumFileSizeToCacheInBytes: 20_000_000,
+        // That would also delete the stored files of each app in a folder below this one.
+        cleanupOutdatedCaches: false,
         directoryIndex: null,
         navigateFallback: null,
         runtimeCaching: [
@@ -49,6 +54,11 @@ export default defineConfig({
   ],
   // By default, Vite's development server would also serve the data folder.
   server: { fs: { allow: ['index.html', 'src', 'node_modules'] }, watch: { ignored: [`${process.cwd()}/data/**`] } },
-  // The 'use client' of comity/react is for Next.
-  build: { outDir: 'dist/pages', rolldownOptions: { checks: { moduleLevelDirective: false } } },
+  build: {
+    outDir: 'dist/pages',
+    // Browsers keep the files of this folder for good, so it must not get those of public/assets/.
+    assetsDir: 'hashed',
+    // The 'use client' of comity/react is for Next.
+    rolldownOptions: { checks: { moduleLevelDirective: false } },
+  },
 })

@@ -29,9 +29,10 @@ if (isDevelopment) {
 } else {
   const pages = fileURLToPath(new URL('../pages', import.meta.url))
   const options = { enableBrotli: true, orderPreference: ['br'] }
-  // The name of each asset has a hash of its content.
-  app.use('/assets', serveCompressed(`${pages}/assets`, { ...options, serveStatic: { immutable: true, maxAge: '1y' } }))
-  app.use(serveCompressed(pages, options))
+  // The name of each of these files has a hash of its content.
+  app.use('/hashed', serveCompressed(`${pages}/hashed`, { ...options, serveStatic: { immutable: true, maxAge: '1y' } }))
+  // Some hosts give all files one date, by which a browser would keep the page of an earlier build.
+  app.use(serveCompressed(pages, { ...options, serveStatic: { etag: false, lastModified: false } }))
 }
 app.use(answerRefusal)
 http.listen(port, host, () => console.log(`Open ${origin}\nThe data is in ${dataFolder}`))

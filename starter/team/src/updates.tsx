@@ -39,5 +39,5 @@ export function ReloadOffer(): ReactNode {
 }
 
 /** The names of a page's first script and styles, which have the hashes of their content. */
-const buildOf = (html: string): string => [...new Set(html.match(/\/assets\/index-[\w.-]+/g))].join()
+const buildOf = (html: string): string => [...new Set(html.match(/\/index-[\w.-]+/g))].join()
 const ownBuild = buildOf(document.head.innerHTML)

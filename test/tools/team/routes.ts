@@ -201,11 +201,14 @@ export async function checkSettings({ app, data, url, start, log }: Office): Pro
   }
   expect(log()).toContain(`The data is in ${data}\n`)
 
-  const [script] = /\/assets\/.*?\.js/.exec(await (await fetch(url)).text()) ?? []
+  const [script] = /\/hashed\/.*?\.js/.exec(await (await fetch(url)).text()) ?? []
   const response = await fetch(url + script, { headers: { 'accept-encoding': 'gzip, deflate, br' } })
   expect(response.headers.get('content-encoding')).toBe('br')
   expect(response.headers.get('cache-control')).toContain('immutable')
-  for (const path of ['/', '/sw.js', '/assets/gone.js'])
+  for (const path of ['/', '/sw.js', '/hashed/gone.js'])
     expect(String((await fetch(url + path)).headers.get('cache-control'))).not.toContain('immutable')
   expect(await response.text()).toBe(readFileSync(join(app, `dist/pages${script}`), 'utf8'))
+  // A host may give all files one date, so neither that nor a tag made of it may confirm an old page.
+  const { headers } = await fetch(url)
+  expect([headers.get('etag'), headers.get('last-modified')]).toEqual([null, null])
 }

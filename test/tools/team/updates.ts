@@ -17,7 +17,7 @@ export async function askTheNetworkFirst({ app, url, start, stop, open }: Office
   await signUp(ann, 'Ann')
   await createDocument(ann, 'Notes')
   await write(ann, 'Before the deploy')
-  expect(readFileSync(join(app, 'dist/pages/sw.js'), 'utf8')).not.toMatch(/assets\/worker-(?!source)/)
+  expect(readFileSync(join(app, 'dist/pages/sw.js'), 'utf8')).not.toMatch(/hashed\/worker-(?!source)/)
   await deploy(ann, join(app, 'dist/pages'))
   await stop('SIGKILL')
   await meetAProxy(ann, Number(new URL(url).port))
@@ -25,7 +25,7 @@ export async function askTheNetworkFirst({ app, url, start, stop, open }: Office
 
 /** The new build has other styles. */
 async function deploy(ann: Page, pages: string): Promise<void> {
-  const [index, styles] = [join(pages, 'index.html'), join(pages, 'assets/index-next.css')]
+  const [index, styles] = [join(pages, 'index.html'), join(pages, 'hashed/index-next.css')]
   const html = readFileSync(index, 'utf8')
   await expect(ann.getByText('A new version')).toBeHidden()
   try {
