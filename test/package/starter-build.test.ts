@@ -1,18 +1,21 @@
-/** What a build of the starter gives to its visitors. `test/cloudflare` opens a route such as /game/7 offline. */
+/** What the React starter gives to its visitors, and to its developer. `test/cloudflare` opens a route with wrangler. */
 import { once } from 'node:events'
-import { readdirSync } from 'node:fs'
-import { createServer } from 'node:http'
+import { readdirSync, renameSync, rmSync, utimesSync } from 'node:fs'
+import { createServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import process from 'node:process'
 import type { Page } from '@playwright/test'
 import { afterAll, beforeAll, it, onTestFinished } from 'vitest'
 import { ensureChromium } from '../../scripts/chromium.js'
+import { freePort } from '../../scripts/port.js'
 import { serveFiles } from '../../src/command/serve/files.js'
+import { copyTree } from '../../src/command/trees.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
 import { expect } from '../tools/desk.js'
 import { ours, Project } from '../tools/project.js'
 import { enterAs, statusOf } from './bar.js'
-import { copyReactStarter } from './offline-starter.js'
+import { comityOf, copyReactStarter } from './offline-starter.js'
 import { Visitor } from './visitors.js'
 
 let app: Project
@@ -24,23 +27,33 @@ beforeAll(async () => {
 }, 300_000)
 afterAll(() => app.remove())
 
-/** Replaces the folder `app` of the site, as a deploy does. `version` is the page's title and the text of its late chunk. */
-async function deploy(settings: string, version: string): Promise<void> {
+/** A file of `public/`, whose name looks as if it had a hash. */
+const ownFile = 'assets/my-settings.js'
+
+/**
+ * Replaces the folder `app` of the site, and gives all files one date, as a buildpack does. `version` is the page's
+ * title, and the text of its late chunk and of `ownFile`. Resolves with the build's output.
+ */
+async function deploy(settings: string, version: string): Promise<string> {
   app.write('.env.production', settings)
   app.write('index.html', app.read('index.html').replace(/<title>.*</, `<title>${version}<`))
   app.write('src/late.ts', `export default '${version}'`)
-  await app.run(ours('vite'), 'build', '--outDir', 'site/app')
+  app.write(`public/${ownFile}`, version)
+  const { status, text } = await app.try(ours('vite'), 'build', '--outDir', 'site/app')
+  expect(status, text).toBe(0)
+  const folder = join(app.folder, 'site/app')
+  for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' })) utimesSync(join(folder, file), 1, 1)
+  return text
 }
 
-/** Serves the site, and mailboxes at `/signal`. `paths` has the requests for files. Those that `isLost` picks fail. */
+/** Serves the site, and mailboxes at `/signal`. `paths` has the requests for files. `takes` may answer one itself. */
 async function host(
-  isLost = (_path: string) => false,
+  takes = (_path: string, _response: ServerResponse): unknown => false,
 ): Promise<{ url: string; paths: string[]; stop(): Promise<void> }> {
   const [serve, paths] = [await serveFiles(join(app.folder, 'site')), [] as string[]]
   const server = createServer((request, response) => {
     paths.push(request.url ?? '')
-    if (isLost(request.url ?? '')) response.destroy()
-    else serve(request, response)
+    if (!takes(request.url ?? '', response)) serve(request, response)
   })
   const signaling = await createSignalingServer({ server, mailbox: { directory: join(app.folder, '.mailbox') } })
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -52,6 +65,12 @@ async function host(
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/app/`, paths, stop }
 }
 
+/** Runs a server's script in the app, on a free port. Resolves with its address. */
+async function start(...command: readonly string[]): Promise<string> {
+  const port = String(await freePort())
+  return app.start(process.execPath, [...command, '--host', '127.0.0.1', '--port', port], `http://127.0.0.1:${port}/`)
+}
+
 /** Only Nostr signs with Schnorr's scheme. */
 function hasNostr(): boolean {
   const files = readdirSync(join(app.folder, 'site/app/assets'))
@@ -59,13 +78,19 @@ function hasNostr(): boolean {
 }
 
 const loadLate = (page: Page): Promise<string> => page.evaluate('loadLate().then((late) => late.default)')
+const read = (page: Page, file: string): Promise<string> =>
+  page.evaluate(async (file) => (await fetch(file)).text(), file)
 
-it('has the code of Nostr if it names relays', { timeout: 300_000 }, async () => {
-  await deploy('VITE_RELAYS=wss://relay.example.org', 'with relays')
+it('has the code of Nostr if it names relays, and says what a static host lacks', { timeout: 300_000 }, async () => {
+  const settings = app.read('.env.production').replace('VITE_RELAYS=', '$&wss://relay.example.org')
+  expect(await deploy(settings, 'with relays')).toContain('A static host has no /signal')
   expect(hasNostr()).toBe(true)
 })
 
 it('in a folder of its host, can be installed, follows a deploy and opens offline', { timeout: 600_000 }, async () => {
+  const large = 'x'.repeat(3_000_000)
+  app.write('public/assets/large.bin', large)
+  onTestFinished(() => rmSync(join(app.folder, 'public/assets/large.bin')))
   await deploy('VITE_RELAYS=\nVITE_SIGNALING=/signal', 'first')
   expect(hasNostr()).toBe(false)
   const { url, paths, stop } = await host()
@@ -91,32 +116,107 @@ it('in a folder of its host, can be installed, follows a deploy and opens offlin
   await old.reload()
   await expect(old.getByLabel('Note')).toHaveText('Ship it')
   expect(paths).not.toContain('/app/')
+  expect([await read(old, ownFile), (await read(old, 'assets/large.bin')).length]).toEqual(['first', large.length])
   await old.context().setOffline(false)
 
-  await deploy('VITE_SIGNALING=/signal', 'second')
+  await deploy('VITE_SIGNALING=/signal', 'later')
   expect(hasNostr()).toBe(false)
   for (const address of [`${url}index.html`, url]) {
     await ann.open(address)
-    expect(await ann.page.title()).toBe('second')
+    expect([await ann.page.title(), await read(ann.page, ownFile)]).toEqual(['later', 'later'])
   }
   await expect
     .poll(() => ann.page.evaluate(async () => (await navigator.serviceWorker.ready).waiting?.state))
     .toBe('installed')
   await stop()
-  expect([await loadLate(old), await loadLate(ann.page)]).toEqual(['first', 'second'])
+  expect([await loadLate(old), await loadLate(ann.page)]).toEqual(['first', 'later'])
 
   await ann.quit()
   await ann.open(url)
   await expect(ann.page.getByLabel('Note')).toHaveText('Ship it')
-  expect([await ann.page.title(), await loadLate(ann.page)]).toEqual(['second', 'second'])
+  expect([await ann.page.title(), await loadLate(ann.page)]).toEqual(['later', 'later'])
+  expect(await read(ann.page, ownFile)).toBe('later')
   await ann.page.getByLabel('Note').fill('Ship it today')
   await expect(statusOf(ann.page)).toContainText('Only on this device')
+})
+
+it('leaves a slow download and an app in a subfolder alone', { timeout: 300_000 }, async () => {
+  await deploy('VITE_SIGNALING=/signal', 'first')
+  copyTree(join(app.folder, 'site/app'), join(app.folder, 'site/other'))
+  renameSync(join(app.folder, 'site/other'), join(app.folder, 'site/app/other'))
+  const { url, stop } = await host((path, response) => {
+    const send = () => response.writeHead(200, { 'content-disposition': 'attachment; filename=report.csv' }).end('1,2')
+    // Longer than the service worker waits for a page.
+    return path.endsWith('/report') && setTimeout(send, 4_000)
+  })
+  const ann = new Visitor(app.folder)
+  await ann.open(`${url}other/`)
+  await enterAs(ann.page, 'Ann')
+  await ann.page.waitForFunction(() => navigator.serviceWorker.controller)
+  const other = ann.page
+  await ann.open(url)
+  await ann.page.waitForFunction(() => navigator.serviceWorker.controller?.state === 'activated')
+
+  const outcomes = [
+    ann.page.waitForEvent('download').then(() => 'download'),
+    ann.page.waitForEvent('load').then(() => 'app'),
+  ]
+  await ann.page.evaluate(() => location.assign('report'))
+  expect(await Promise.race(outcomes)).toBe('download')
+
+  await stop()
+  await other.reload()
+  await expect(other.getByLabel('Note')).toBeVisible()
+})
+
+it("with the base '/', opens at a route of comity serve and of vite preview, also offline", {
+  timeout: 300_000,
+}, async () => {
+  const config = app.read('vite.config.ts')
+  onTestFinished(() => app.write('vite.config.ts', config))
+  onTestFinished(() => app.stopServers())
+  app.write('vite.config.ts', config.replace("base: './'", "base: '/'"))
+  await deploy('VITE_SIGNALING=/signal', 'first')
+  for (const command of [
+    [comityOf(app), 'serve', 'site/app', '--http', '--mailbox', '.mailbox/serve', '--state', ''],
+    [ours('vite'), 'preview', '--outDir', 'site/app'],
+  ]) {
+    const url = await start(...command)
+    const ann = new Visitor(app.folder)
+    await ann.open(`${url}board/7`)
+    await enterAs(ann.page, 'Ann')
+    await ann.page.getByLabel('Note').fill('Ship it')
+    await ann.page.waitForFunction(() => navigator.serviceWorker.controller)
+    await expect(statusOf(ann.page)).toHaveText('Saved')
+    await app.stopServers()
+    await ann.page.goto(`${url}user/ann.lee${new URL(ann.page.url()).hash}`)
+    await expect(ann.page.getByLabel('Note')).toHaveText('Ship it')
+    await ann.quit()
+  }
+})
+
+it('under npm run dev, shows a changed component without a reload', { timeout: 300_000 }, async () => {
+  const source = app.read('src/app.tsx')
+  onTestFinished(() => app.write('src/app.tsx', source))
+  onTestFinished(() => app.stopServers())
+  const ann = new Visitor(app.folder)
+  await ann.open(await start('dev.js'))
+  await enterAs(ann.page, 'Ann')
+  await ann.page.getByLabel('Note').fill('Ship it')
+  await ann.press('Speak')
+  await ann.sees('You speak')
+  const loaded = await ann.page.evaluate(() => performance.timeOrigin)
+  app.write('src/app.tsx', source.replace('<h2>Microphone', '<h2>Megaphone'))
+  await ann.sees('Megaphone')
+  expect(await ann.page.evaluate(() => performance.timeOrigin)).toBe(loaded)
+  await expect(ann.page.getByRole('button', { name: 'Done' })).toBeVisible()
+  await expect(ann.page.getByLabel('Note')).toHaveText('Ship it')
 })
 
 it('shows the text before the editor, whose failed load it tries again', { timeout: 300_000 }, async () => {
   await deploy('VITE_SIGNALING=/signal', 'first')
   let losesEditor = false
-  const { url } = await host((path) => losesEditor && path.includes('/editor-'))
+  const { url } = await host((path, response) => losesEditor && path.includes('/editor-') && response.destroy())
   const [ann, ben] = [new Visitor(app.folder), new Visitor(app.folder)]
   const text = `Ship it\n\n${'A line that is longer than the note is wide. '.repeat(4)}\n  indented\n`
   await ann.open(url)

@@ -9,13 +9,17 @@ const [, options] =
   /generateSW(\(.*?^\}\))/ms.exec(readFileSync(join(root, 'docs/reference/service-worker.md'), 'utf8')) ?? []
 function openPageOf(file: string): string {
   const [, body] = /function openPage.*?\n(.*?)^\}/ms.exec(readFileSync(join(root, 'starter', file), 'utf8')) ?? []
-  return `async ({ request }) => {${body?.replaceAll('<Response>', '')}}`
+  return `async ({ request, url }) => {${body?.replaceAll('<Response>', '')}}`
 }
 const handlers = {
   guide: `${options}.runtimeCaching[0].handler`,
   'team app': openPageOf('team/vite.config.ts'),
   starter: openPageOf('common/pwa.ts'),
 }
+
+const location = new URL('https://app.example/sw.js')
+/** What a service worker has. Its `setTimeout` is the present one, which may be a fake. */
+const scope = { location, URL, setTimeout: (...args: Parameters<typeof setTimeout>) => setTimeout(...args) }
 
 function answer(page: string, body: BodyInit, status = 200, type = 'text/html; charset=utf-8') {
   return Object.assign(new Response(body, { status, headers: { 'content-type': type } }), { page })
@@ -36,8 +40,31 @@ describe.each(Object.entries(handlers))('the service worker of the %s', (_name, 
     onTestFinished(() => void vi.useRealTimers())
     const caches = { match: async () => ({ page: 'stored' }) }
     const opened = vi.fn()
-    runInNewContext(handler, { caches, fetch, setTimeout })({}).then(opened)
+    runInNewContext(handler, { ...scope, caches, fetch })({ url: new URL('/', location) }).then(opened)
     await vi.advanceTimersByTimeAsync(3_000)
+    expect(opened.mock.calls.map(([response]) => response.page)).toEqual([page])
+  })
+})
+
+describe.each([
+  ['guide', handlers.guide],
+  ['starter', handlers.starter],
+])('the service worker of the %s, at an address that takes 4 s', (_name, handler) => {
+  it.each([
+    ["sends the app's page", '/report', 'slow', async () => answer('app', '<p>')],
+    ["sends the app's page to another request", '/', 'stored', async () => answer('app', '<p>')],
+    ['is silent', '/user/ann.lee', 'stored', () => new Promise(() => {})],
+    ['is silent after the headers', '/board/7', 'stored', async () => answer('half', new ReadableStream())],
+    ['is stopped behind a proxy', '/board/7', 'stored', async () => answer('error', '', 502)],
+  ])('if the server %s, %s opens the %s page', async (_server, path, page, fetchApp) => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    const [request, opened] = [{}, vi.fn()]
+    const fetch = (asked: unknown) =>
+      asked === request ? new Promise((resolve) => setTimeout(resolve, 4_000, answer('slow', '<p>'))) : fetchApp()
+    const caches = { match: async () => ({ page: 'stored' }) }
+    runInNewContext(handler, { ...scope, caches, fetch })({ request, url: new URL(path, location) }).then(opened)
+    await vi.advanceTimersByTimeAsync(4_000)
     expect(opened.mock.calls.map(([response]) => response.page)).toEqual([page])
   })
 })
