@@ -23,6 +23,7 @@ beforeAll(async () => {
   app = new Project()
   await copyReactStarter(app)
   // A chunk that a page loads only when the test asks for it.
+  app.write('src/late.ts', '')
   app.write('src/main.tsx', `window.loadLate = () => import('./late.ts')\n${app.read('src/main.tsx')}`)
 }, 300_000)
 afterAll(() => app.remove())
@@ -195,7 +196,9 @@ it("with the base '/', opens at a route of comity serve and of vite preview, als
   }
 })
 
-it('under npm run dev, shows a changed component without a reload', { timeout: 300_000 }, async () => {
+it('under npm run dev, shows a changed component without a reload, and refuses other origins', {
+  timeout: 300_000,
+}, async () => {
   const source = app.read('src/app.tsx')
   onTestFinished(() => app.write('src/app.tsx', source))
   onTestFinished(() => app.stopServers())
@@ -211,6 +214,23 @@ it('under npm run dev, shows a changed component without a reload', { timeout: 3
   expect(await ann.page.evaluate(() => performance.timeOrigin)).toBe(loaded)
   await expect(ann.page.getByRole('button', { name: 'Done' })).toBeVisible()
   await expect(ann.page.getByLabel('Note')).toHaveText('Ship it')
+
+  // A sandboxed frame has an origin of its own.
+  const signal = new URL('/signal', ann.page.url()).href
+  const html = '<iframe sandbox="allow-scripts" srcdoc="other"></iframe>'
+  await ann.page.evaluate((html) => document.body.insertAdjacentHTML('beforeend', html), html)
+  const frame = ann.page.frameLocator('iframe').getByText('other')
+  const outcomes = await frame.evaluate((_, signal) => {
+    const socket = new WebSocket(signal.replace('http', 'ws'))
+    return Promise.all([
+      new Promise((resolve) => (socket.onopen = socket.onerror = ({ type }) => resolve(type))),
+      fetch(`${signal}?comity-mailbox=1`, { method: 'POST' }).then(
+        () => 'answer',
+        () => 'error',
+      ),
+    ])
+  }, signal)
+  expect(outcomes).toEqual(['error', 'error'])
 })
 
 it('shows the text before the editor, whose failed load it tries again', { timeout: 300_000 }, async () => {

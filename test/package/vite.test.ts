@@ -1,7 +1,7 @@
 /** README's lines in projects like those of `npm create vite`. `test/tools/create-vite.ts` uses the real templates. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { root } from '../../scripts/tree.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
@@ -31,7 +31,11 @@ async function appWith(main: string, more: string, ...packages: readonly string[
 }
 
 it('a plain app shares a room at each of its servers, in Chromium', { timeout: busy }, async () => {
-  await shareAtEachServer(await appWith('src/main.ts', ''), 'Chromium')
+  const app = await appWith('src/main.ts', '')
+  await shareAtEachServer(app, 'Chromium')
+  const { text } = await app.node(`import { createServer } from 'vite'
+    await (await createServer({ server: { middlewareMode: true, ws: false } })).close()`)
+  expect(text).toContain('npx --no comity signal')
 })
 
 const other = engines.at(-1) ?? 'Chromium'
