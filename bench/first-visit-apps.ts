@@ -32,7 +32,7 @@ export function buildStarter(project: string, isBare: boolean): Promise<string> 
     writeFileSync(join(project, file), source.replace(old, text))
   }
   if (isBare) {
-    replace('vite.config.ts', 'comity({ printCommand: false }),', '')
+    replace('vite.config.ts', '    comity({', '    false && comity({')
     replace('src/note.ts', 'type Editor =', "import * as eager from './editor.ts'\ntype Editor =")
     replace('src/note.ts', "open(import('./editor.ts')", 'open(Promise.resolve(eager)')
   }

@@ -45,6 +45,8 @@ interface Setup {
 interface Arrival {
   /** The app's script has drawn something. */
   readonly started: number
+  /** The field for her name shows. 0 in an app that asks for none. */
+  readonly asked: number
   readonly shown: number
   /** The field takes typing. */
   readonly editable: number
@@ -87,13 +89,18 @@ export async function benchFirstVisit(folder: string, rounds: number): Promise<P
       ...(beside?.[1] && { aim: { timesLimit: beside[1] } }),
     }),
   )
-  const keys = ['started', 'shown', 'editable', 'bytes'] as const
+  const keys = ['started', 'asked', 'shown', 'editable', 'bytes'] as const
   const medians = series.map(({ label }) => [label, ...keys.map((key) => median(samplesOf(label, key)).toFixed(0))])
   return {
     id: 'first-visit',
     title: `A first visit until the first text: 1.6 Mbit/s, 150 ms, a page that is ${slowdown} times slower`,
     rows,
-    tables: [{ head: ['p50', 'script runs, ms', 'text, ms', 'field, ms', 'bytes until the text'], rows: medians }],
+    tables: [
+      {
+        head: ['p50', 'script runs, ms', 'question, ms', 'text, ms', 'field, ms', 'bytes until the text'],
+        rows: medians,
+      },
+    ],
     notes: [`Hocuspocus is ${hocuspocusVersion}. "bare": gzip, no preloading, and the editor in the page's script`],
     problems,
   }
@@ -182,12 +189,12 @@ async function visit(browser: Browser, link: string): Promise<Arrival> {
 
 /** Runs in the visitor's page. It answers the starter's question for a name at once, and logs the `Arrival`. */
 function watch(text: string): void {
-  let [started, shown, editable, bytes, isNamed] = [0, 0, 0, 0, false]
+  let [started, shown, editable, bytes, asked] = [0, 0, 0, 0, 0]
   const timer = setInterval(() => {
     const bar = document.querySelector('[data-comity-bar]')?.shadowRoot
     const name = bar?.querySelector<HTMLInputElement>('[autocomplete=nickname]')
-    if (name && !isNamed) {
-      isNamed = true
+    if (name && !asked) {
+      asked = performance.now()
       Object.assign(name, { value: 'Ben' }).form?.requestSubmit()
     }
     if (document.querySelector('h1, input, [data-comity-bar]')) started ||= performance.now()
@@ -199,6 +206,6 @@ function watch(text: string): void {
     }
     if (!shown || !editable) return
     clearInterval(timer)
-    console.log(JSON.stringify({ started, shown, editable, bytes }))
+    console.log(JSON.stringify({ started, asked, shown, editable, bytes }))
   }, 10)
 }

@@ -55,7 +55,11 @@ it('says that a link is incomplete, opens no room, and still leads to other room
     const tab = load('ann', `/#${anchor}`)
     await expect(done(openRoom('trip'))).rejects.toBeInstanceOf(RoomAuthError)
     expect(tab.texts('[role=alert]')).toEqual(['This invite link is incomplete. Ask for it again.'])
-    expect([tab.location.hash, tab.localStorage.length, tab.texts('button')]).toEqual([`#${anchor}`, 0, ['Menu']])
+    expect([tab.location.hash, tab.localStorage.length, tab.texts('button')]).toEqual([
+      `#${anchor}`,
+      0,
+      ['Menu', 'Later'],
+    ])
 
     await tab.press('Menu')
     tab.type('Paste a link', `Join us: https://app.test/#invite=${secret.slice(1)}`)

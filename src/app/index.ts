@@ -1,4 +1,5 @@
 /** `comity/app`: one call opens the room of the page's address, and `roomsOf` has several. See docs/reference/app.md. */
+export { colorOf } from './color.js'
 export { inviteLink, nameRoom, openRoom } from './open.js'
 export type { OpenRoomOptions } from './options.js'
 export { observePeople, type People, type Person } from './people.js'

@@ -119,7 +119,7 @@ it('the bar stands in the element that the app names, in its words, and returns 
   const room = await done(openRoom('trip', { bar: header, words }))
   header.textContent = 'Trip'
   await shows('Gespeichert')
-  expect([texts('.top button'), texts('.people'), header.firstChild]).toEqual([
+  expect([texts('.controls button'), texts('.people'), header.firstChild]).toEqual([
     ['Invite', 'Menü'],
     ['Nur du'],
     bar()?.host,

@@ -9,6 +9,8 @@ export type AnyRoom = Room<unknown, unknown>
 export interface Opened {
   readonly words: Words
   readonly asksName: boolean
+  /** True if only its name tells a person from the others, since the app has no login. */
+  readonly hasUniqueNames: boolean
   /** True if this browser has made the room of the address. */
   readonly isOwn: boolean
   /** Undefined if the app has passed its own `secret`, and so has its own links. */

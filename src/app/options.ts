@@ -22,8 +22,11 @@ export interface OpenRoomOptions<P = DeclaredState> extends JoinOptions<P> {
    * app's own way. Default: false.
    */
   askName?: boolean | AskName | undefined
-  /** False for no bar, or the element that gets the bar as its first child. Default: true, which is the page's body. */
-  bar?: boolean | Element | undefined
+  /**
+   * False for no bar, `'floating'` for a pill in a corner, or the element that gets the bar as its first child. Default:
+   * true, which is a row at the top of the body, and the pill where the app's layout has no room for that.
+   */
+  bar?: boolean | 'floating' | Element | undefined
   /** Replaces texts of the bar and of `observeSummary`, as for another language. */
   words?: Partial<Words> | undefined
   /**
@@ -39,7 +42,7 @@ export interface Opening {
   /** The room that `rooms.open` asks for. Its secret may be cut off. */
   readonly invited?: Omit<Listing, 'present'> & { readonly secret: string }
   readonly askName: boolean | AskName
-  readonly bar: boolean | Element
+  readonly bar: boolean | 'floating' | Element
   readonly words: Words
   /** The late chunk checks it. */
   readonly versions: unknown
@@ -57,8 +60,8 @@ export function checkOptions(options: unknown): Opening {
   if (typeof askName !== 'boolean' && typeof askName !== 'function')
     throw new TypeError(`options.askName: expected a boolean or a function, got ${typeOf(askName)}`)
   // 1 is the type of an element, also of one in another window.
-  if (typeof bar !== 'boolean' && Object(bar).nodeType !== 1)
-    throw new TypeError(`options.bar: expected a boolean or an element, got ${typeOf(bar)}`)
+  if (typeof bar !== 'boolean' && bar !== 'floating' && Object(bar).nodeType !== 1)
+    throw new TypeError(`options.bar: expected a boolean, 'floating' or an element, got ${typeOf(bar)}`)
   if (askName === true && !bar)
     throw new TypeError('options.askName: expected a function, since there is no bar to ask in')
   checkSignal(more['signal'], 'options.signal')

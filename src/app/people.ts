@@ -5,10 +5,12 @@ import { statusListenersOf } from '../client/status-listeners.js'
 import type { VariableMap } from '../client/variables/map.js'
 import { peoplePrefix } from '../shared/people.js'
 import { userMax } from '../shared/user.js'
+import { nameKey } from './names.js'
 import { type AnyRoom, openedOf } from './opened.js'
 import { english } from './words.js'
 
 export interface Person {
+  /** With `askName` and no login, a name that two people have given at once has a number for one of them: "Ann (2)". */
   readonly name: string
   /** True if a page of this person is connected to this page. */
   readonly isHere: boolean
@@ -45,7 +47,7 @@ export function observePeople<P, S>(room: Room<P, S>): Loadable<People> {
 }
 
 function follow(room: AnyRoom): Loadable<People> {
-  const { words = english, asksName = false } = openedOf(room) ?? {}
+  const { words = english, asksName = false, hasUniqueNames = false } = openedOf(room) ?? {}
   const names = namesOf(room)
   const value = new LoadableValue(peopleOf(new Map(), new Map()))
   let shown = ''
@@ -56,12 +58,12 @@ function follow(room: AnyRoom): Loadable<People> {
     const users = new Map(members.flatMap(({ peerId, user }) => (user ? [[peerId, user] as const] : [])))
     users.set(room.peerId, room.user)
     const here = new Set([room.user, ...members.flatMap(({ connected, user }) => (connected && user) || [])])
-    const people = new Map<string, Person>()
+    const [people, taken] = [new Map<string, Person>(), new Set<string>()]
     for (const user of [...new Set([...names.current.keys(), ...here])].sort()) {
       const name = names.current.get(user)
       const isHere = here.has(user)
       if (typeof name === 'string' && name && user && user.length <= userMax)
-        people.set(user, { name: name.slice(0, nameMax), isHere })
+        people.set(user, { name: hasUniqueNames ? numbered(name, taken) : name.slice(0, nameMax), isHere })
       else if (isHere && !asksName) people.set(user, { name: words.unnamed, isHere })
     }
     // The list of members also changes with each round trip that is measured.
@@ -79,8 +81,17 @@ function follow(room: AnyRoom): Loadable<People> {
   return value
 }
 
+/** Two people who give one name at once cannot be refused. The second one by `user` gets a number, on each page alike. */
+function numbered(name: string, taken: Set<string>): string {
+  for (let number = 1; ; number++) {
+    const suffix = number > 1 ? ` (${number})` : ''
+    const shown = name.slice(0, nameMax - suffix.length) + suffix
+    if (!taken.has(nameKey(shown)) && taken.add(nameKey(shown))) return shown
+  }
+}
+
 /** `users` has the user of each page by its peer's id. */
-function peopleOf(people: Map<string, Person>, users: ReadonlyMap<string, string>): People {
+export function peopleOf(people: Map<string, Person>, users: ReadonlyMap<string, string>): People {
   const ofPeer: People['ofPeer'] = (peerId) => people.get(users.get(peerId ?? '') ?? '')
   // Not enumerable, so that the result equals a plain map in an app's test.
   return Object.defineProperty(people, 'ofPeer', { value: ofPeer }) as Map<string, Person> & People

@@ -1,6 +1,7 @@
 import { expect, it, vi } from 'vitest'
 import type { Room } from '../index.js'
-import { inviteLink, type NameAnswer, observePeople, openRoom } from './index.js'
+import { colorOf, inviteLink, type NameAnswer, observePeople, openRoom } from './index.js'
+import { nameKey } from './names.js'
 import { namesOf } from './people.js'
 import { planVisits } from './test-window.js'
 
@@ -33,7 +34,7 @@ it("asks once, and the first user is the browser's id", async () => {
 it('a person picks herself in another browser, once', async () => {
   const { beAsked, open, link, user, done, network } = await afterAnn()
   const safari = await beAsked('safari', link)
-  expect(safari.texts('.notice button')).toEqual(['I am Ann', 'Join'])
+  expect(safari.texts('.notice button')).toEqual(['Join', 'I am Ann'])
   safari.type('Your name', 'ann')
   await safari.press('Join')
   expect(safari.texts('[role=alert]').join()).toContain('If that is you, press “I am Ann”')
@@ -73,7 +74,72 @@ it('an invited browser that is offline says so, and asks only when it has the na
   expect([safari.status(), safari.texts('.notice')]).toEqual(['You are offline', []])
   network.goOnline('safari')
   await until(() => safari.texts('.notice').length > 0)
-  expect(safari.texts('.notice button')).toEqual(['I am Ann', 'Join'])
+  expect(safari.texts('.notice button')).toEqual(['Join', 'I am Ann'])
+})
+
+it('an answer that comes before the names waits for them, and is checked against them', async () => {
+  const { load, link, until, network } = await afterAnn()
+  network.goOffline('safari')
+  const safari = load('safari', link)
+  openRoom('trip', { askName: true }).catch(() => {})
+  await until(() => safari.texts('button').includes('Join'))
+  safari.type('Your name', 'ann')
+  await safari.press('Join')
+  expect(safari.texts('.notice button, [role=alert]')).toEqual(['Join', 'Opening…'])
+  await safari.shows('The server does not answer, or this network blocks it')
+  network.goOnline('safari')
+  await until(() => safari.texts('[role=alert]').join().includes('press “I am Ann”'))
+})
+
+it.each([
+  ['O’Brien', "o'brien"],
+  ['Ann', 'Ａｎｎ'],
+  ['Ann', 'A\u200bnn\u2060'],
+  ['Mary‑Jo Straße', 'mary-jo  STRASSE'],
+  ['Zoë', 'Zoe\u200d\u0308'],
+])('%s and %s are one name', (one, other) => {
+  expect(nameKey(one)).toBe(nameKey(other))
+})
+
+it('refuses a name of invisible marks alone', async () => {
+  const { beAsked } = await planVisits()
+  const ann = await beAsked('ann')
+  for (const name of ['\u200b\u200e', '\u3164', ' \u2800 ']) {
+    ann.type('Your name', name)
+    await ann.press('Join')
+    expect([ann.texts('form button'), ann.bar()?.querySelector('input')?.value]).toEqual([['Join'], ''])
+  }
+})
+
+it('tells two people apart who give one name at once', async () => {
+  const { beAsked, link, done, until, network } = await afterAnn()
+  const tabs = [await beAsked('ben', link), await beAsked('other ben', link)]
+  for (const tab of tabs) tab.type('Your name', 'Ben')
+  await Promise.all(tabs.map((tab) => tab.press('Join')))
+  const rooms = await done(Promise.all(tabs.map(({ opening }) => opening)))
+  await until(() => rooms.every((room) => observePeople(room).current.size === 3))
+  await network.advance(5_000)
+  const [first, second] = rooms.map((room) => observePeople(room).current)
+  expect(first).toEqual(second)
+  expect((await beAsked('cat', link)).texts('.known button')).toEqual(['I am Ann', 'I am Ben', 'I am Ben (2)'])
+})
+
+it('shows four people by their initials and colours, counts the others, and lists all at a tap', async () => {
+  const { open, enter, link, secret, done, until } = await afterAnn()
+  const ann = await open('chat app', link, { askName: true })
+  for (const name of ['Ben Lee', 'أحمد', 'Cat', 'Dan', 'Eve', 'Fay']) {
+    const { room } = await enter(name, { secret: link.slice(-secret.length) })
+    await done(namesOf(room).get(room.user).set(name))
+  }
+  await done(namesOf(ann.room).get('gone').set('Abe'))
+  await until(() => ann.texts('.faces')[0] === '+3')
+  const faces = [...(ann.bar()?.querySelectorAll<HTMLElement>('[part=person]') ?? [])]
+  expect(faces.map(({ dataset }) => dataset['initials'])).toEqual(['A', 'BL', 'C', 'D'])
+  await ann.press('+3')
+  expect(ann.texts('li')).toEqual(['Ann (you)', 'Ben Lee', 'Cat', 'Dan', 'Eve', 'Fay', 'أحمد', 'AbeAway'])
+  expect(ann.texts('li bdi')).toContain('أحمد')
+  expect(new Set(Array.from({ length: 200 }, (_, i) => colorOf(`user ${i}`))).size).toBe(16)
+  expect(() => colorOf(7 as never)).toThrow(/^user: /)
 })
 
 it('her votes in two browsers count once', async () => {
@@ -177,7 +243,7 @@ it("with the app's own `user` it asks only for a name", async () => {
   await tab.press('Join')
   expect((await done(tab.opening)).user).toBe('account 7')
   await tab.press('Menu')
-  expect(tab.texts('.panel > .buttons button')).toEqual(['Change name'])
+  expect(tab.texts('.panel > :first-child button')).toEqual(['Change name'])
 })
 
 it('a function asks in its own way, and its wrong answers are named', async () => {

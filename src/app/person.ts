@@ -3,6 +3,7 @@
  * The browser remembers another choice for each room, and a tab can have a choice of its own.
  */
 import { checkObject, checkText } from '../client/arguments.js'
+import { tidyName } from './names.js'
 import { nameMax, type People } from './people.js'
 import { keepText, readText, writeText } from './texts.js'
 
@@ -16,7 +17,7 @@ export type AskName = (people: People) => NameAnswer | Promise<NameAnswer>
 const keyOf = (address: string): string => `comity:user/${address}`
 
 /** In `localStorage`: the name that this browser's person has given last, in any room. */
-const nameKey = 'comity:name'
+const lastNameKey = 'comity:name'
 
 /** Undefined stands for the browser's id. */
 export function readUser(address: string): string | undefined {
@@ -31,12 +32,12 @@ export function storeUser(address: string, user: string, write: typeof keepText 
 
 /** Empty if this browser has given no name. */
 export function readLastName(): string {
-  return readText('localStorage', nameKey) ?? ''
+  return readText('localStorage', lastNameKey) ?? ''
 }
 
 /** The name of a tab that is another person does not count. */
-export function storeLastName(address: string, name: string | undefined): void {
-  if (name && !readText('sessionStorage', keyOf(address))) keepText('localStorage', nameKey, name)
+export function storeLastName(address: string, name: string): void {
+  if (!readText('sessionStorage', keyOf(address))) keepText('localStorage', lastNameKey, name)
 }
 
 export function forgetUser(address: string): void {
@@ -48,11 +49,6 @@ export function becomeAnotherInTab(address: string): (() => void) | null {
   const key = keyOf(address)
   const before = readText('sessionStorage', key)
   return writeText('sessionStorage', key, crypto.randomUUID()) ? () => writeText('sessionStorage', key, before) : null
-}
-
-/** A name as it is stored: without outer or double spaces, and with one spelling of each accent. */
-export function tidyName(name: string): string {
-  return name.replace(/\s+/g, ' ').trim().normalize()
 }
 
 /** Checks what an app's `askName` has resolved with. Throws `TypeError`, `RangeError` or `LimitExceededError`. */

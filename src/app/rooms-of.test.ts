@@ -164,12 +164,13 @@ it('keeps the bar of a link that was cut off until the signal aborts, and that b
   expect([ann.bar(), ann.rooms.current]).toEqual([undefined, []])
 })
 
-it('offers the name that the browser has given last, unless the room has it or the app has a login', async () => {
-  const { visit, done, until } = await planBoards()
+it('offers the name that the browser has given last, unless the app has a login', async () => {
+  const { network, visit, done, until } = await planBoards()
   type Tab = Awaited<ReturnType<typeof visit>>
   async function enter(tab: Tab, invite: string, name: string) {
     const opening = tab.rooms.open(invite, { askName: true })
     await until(() => tab.texts('button').includes('Join'))
+    await network.advance(5_000)
     const offered = tab.bar()?.querySelector('input')?.value
     tab.type('Your name', name)
     await tab.press('Join')
@@ -187,7 +188,7 @@ it('offers the name that the browser has given last, unless the room has it or t
   expect(await enter(ann, await newRoom(ann), 'Ann')).toBe('Annie')
   const laptop = await visit('laptop')
   await enter(laptop, await newRoom(laptop), 'Ann')
-  expect(await enter(laptop, first, 'Ann B')).toBe('')
+  expect(await enter(laptop, first, 'Ann B')).toBe('Ann')
   const withLogin = await visit('ann', { user: 'cat' })
   expect(await enter(withLogin, await newRoom(withLogin), 'Cat')).toBe('')
 })

@@ -148,6 +148,8 @@ export async function planVisits() {
     const tab = load(browser, url, storages)
     const opening = openRoom('trip', { askName: true, ...options })
     await until(() => tab.texts('button').includes('Join'))
+    // The room's names come after the field.
+    await network.advance(5_000)
     return { ...tab, opening }
   }
 

@@ -1,5 +1,6 @@
 /** One room that a page has opened: finds its secret and its person, and keeps a handle for the bar. */
 import { whenAborted } from '../client/aborted.js'
+import { LoadableValue } from '../client/observable.js'
 import type { JoinOptions } from '../client/options.js'
 import { roomAddress } from '../client/secret.js'
 import { observeSaving } from '../mailbox/index.js'
@@ -12,7 +13,7 @@ import { type AnyRoom, noteOpened } from './opened.js'
 import type { Opening } from './options.js'
 import { OtherRooms } from './other-rooms.js'
 import type { Page } from './page.js'
-import { namesOf, observePeople } from './people.js'
+import { nameMax, namesOf, observePeople, peopleOf } from './people.js'
 import { checkAnswer, type NameAnswer, readUser, storeLastName, storeUser } from './person.js'
 import { isJustMade, type KnownRoom, noteUsed } from './rooms.js'
 import { keepText } from './texts.js'
@@ -86,12 +87,16 @@ export class Visit {
     const secret = known?.secret ?? (given.secret as string)
     const address = await roomAddress(this.name, secret)
     const chosen = { secret, create: given.create ?? known?.isOwn ?? true, user: given.user ?? readUser(address) }
-    let room = await this.#joinAs(chosen)
+    const joining = this.#joinAs(chosen)
+    // A browser that has answered in this room has stored its user.
+    let early = chosen.user === undefined ? this.#askEarly(joining) : undefined
+    let room = await joining
     let hasAnswered = false
     while (askName && !(await this.#isListed(room))) {
       // An installed app that has ended during the question opens the room that it has made.
       if (known?.isOwn && observePeople(room).current.size === 0) this.#bar?.sayNew(true)
-      const answer = await this.#ask(room)
+      const answer = await this.#ask(room, early)
+      early = undefined
       // Another tab of this browser has answered.
       if (!answer) continue
       hasAnswered = true
@@ -131,11 +136,30 @@ export class Visit {
     this.#room = room
     signal.throwIfAborted()
     const isOwn = Boolean(chosen.create && this.#known?.isOwn)
-    const linkedSecret = this.#known?.secret
+    const [asksName, linkedSecret] = [Boolean(askName), this.#known?.secret]
     const link = (): string => (linkedSecret && this.#listing?.linkTo(linkedSecret)) || location.href
-    noteOpened(room, { words, asksName: Boolean(askName), linkedSecret, link, isOwn })
+    noteOpened(room, {
+      words,
+      asksName,
+      hasUniqueNames: asksName && given.user === undefined,
+      linkedSecret,
+      link,
+      isOwn,
+    })
     this.#bar?.follow(room)
     return room
+  }
+
+  /** The person types her name while the room loads. Her answer waits for the room's names. Offline it could not be checked. */
+  #askEarly(joining: Promise<AnyRoom>): Promise<NameAnswer | null> | undefined {
+    if (this.#opening.askName !== true || globalThis.navigator?.onLine === false) return undefined
+    const [people, asking] = [new LoadableValue(peopleOf(new Map(), new Map())), new AbortController()]
+    const end = (): void => asking.abort()
+    joining.then((room) => {
+      observePeople(room).subscribe((all) => (all.has(room.user) ? end() : people.set(all)), asking)
+      room.observeStatus().subscribe(({ status, error }) => (error || status === 'left') && end(), asking)
+    }, end)
+    return this.#bar?.askName(people, asking.signal).finally(end)
   }
 
   /** A browser that is new to the room waits for the room's names, so that a person can find herself among them. */
@@ -146,7 +170,7 @@ export class Visit {
   }
 
   /** Resolves with null if the room comes to list this page's user first. Rejects if the room or the visit ends. */
-  #ask(room: AnyRoom): Promise<NameAnswer | null> {
+  #ask(room: AnyRoom, early?: Promise<NameAnswer | null>): Promise<NameAnswer | null> {
     const asking = new AbortController()
     return new Promise<NameAnswer | null>((resolve, reject) => {
       const { signal } = this.#end
@@ -157,7 +181,7 @@ export class Visit {
       room.observeStatus().subscribe(({ error }) => error && reject(error), asking)
       if (this.#opening.askName === true)
         observePeople(room).subscribe((all) => all.has(room.user) && resolve(null), asking)
-      this.#question(room, asking.signal).then(resolve, reject)
+      void (early ?? this.#question(room, asking.signal)).then(resolve, reject)
     }).finally(() => asking.abort())
   }
 
@@ -165,7 +189,7 @@ export class Visit {
   async #question(room: AnyRoom, signal?: AbortSignal): Promise<NameAnswer | null> {
     const { askName, join: given } = this.#opening
     const people = observePeople(room)
-    if (typeof askName !== 'function') return (await this.#bar?.askName(room, signal)) ?? null
+    if (typeof askName !== 'function') return (await this.#bar?.askName(people, signal)) ?? null
     const answer = checkAnswer(await askName(people.current), people.current)
     if (given.user !== undefined && 'user' in answer && answer.user !== given.user)
       throw new TypeError('the result of askName: expected { name }, since options.user names the person')
@@ -185,10 +209,11 @@ export class Visit {
 
   /** The next room offers the name that the person gives in this one, now or by "Change name". */
   #followName(room: AnyRoom, address: string, hasAnswered: boolean): void {
-    let last = hasAnswered ? undefined : observePeople(room).current.get(room.user)?.name
-    observePeople(room).subscribe((people) => {
-      const name = people.get(room.user)?.name
-      if (name !== last) storeLastName(address, name)
+    const names = namesOf(room)
+    let last = hasAnswered ? undefined : names.current.get(room.user)
+    names.subscribe((all) => {
+      const name = all.get(room.user)
+      if (name !== last && typeof name === 'string') storeLastName(address, name.slice(0, nameMax))
       last = name
     }, this.#end)
   }

@@ -4,7 +4,19 @@ import { checkMembers, typeOf } from '../client/arguments.js'
 export type Words = typeof english
 
 /** The texts that 0.14.0 did not have. An app's whole translation for that release has to compile. */
-type Later = 'justMade' | 'haveLink' | 'removeRoom' | 'copyLink' | 'keyTitle' | 'conflicts' | 'keepAll' | 'beingEdited'
+type Later =
+  | 'justMade'
+  | 'haveLink'
+  | 'removeRoom'
+  | 'copyLink'
+  | 'keyTitle'
+  | 'conflicts'
+  | 'keepAll'
+  | 'beingEdited'
+  | 'people'
+  | 'away'
+  | 'later'
+  | 'show'
 
 /** The texts of the bar and of `observeSummary`. A text with a name, a number or an error in it is a function. */
 export type AppWords = Omit<Words, Later> & Partial<Pick<Words, Later>>
@@ -38,6 +50,10 @@ export const english = {
   error: (error: Error): string => error.message,
   cannotStore: 'This page can no longer store your work. Reload it to go on.',
   reload: 'Reload',
+  /** Puts a question aside. */
+  later: 'Later',
+  /** Brings it back. */
+  show: 'Show',
 
   alone: 'Only you are here',
   aloneAs: (name: string): string => `Only you are here, ${name}`,
@@ -45,6 +61,8 @@ export const english = {
   names: (names: readonly string[]): string => `${names.length} here: ${names.join(', ')}`,
   you: (name: string): string => `${name} (you)`,
   unnamed: 'Anonymous',
+  people: 'People',
+  away: 'Away',
 
   invite: 'Invite',
   inviteLink: 'Invite link',
@@ -61,6 +79,7 @@ export const english = {
 
   returning: 'Have you been in this room before?',
   iAm: (name: string): string => `I am ${name}`,
+  /** The bar no longer shows this text. */
   newcomer: 'If not, join under a new name.',
   yourName: 'Your name',
   join: 'Join',

@@ -6,17 +6,21 @@ import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
 const page = 'docs/reference/app.md'
 
-it('a person who types her name again is the same user, and the others see her hold a lock', async () => {
+it('a person who confirms her name is the same user, and the others see her hold a lock', async () => {
   const { load, done, until } = await planVisits()
-  const enter = (name: string) =>
-    done(evaluate<Room>(blockOf(page, 'prompt('), { openRoom, prompt: () => name }, 'room'))
+  const enter = (...answers: (string | boolean | null)[]) => {
+    const next = () => answers.shift() ?? null
+    return done(evaluate<Room>(blockOf(page, 'prompt('), { openRoom, prompt: next, confirm: next }, 'room'))
+  }
   const { location, shows } = load('phone')
   const first = await enter('Ann')
   await shows('Saved')
   load('laptop', location.href)
-  const second = await enter('Ann')
+  const second = await enter('ann', true)
   load('ben', location.href)
-  const room = await enter('Ben')
+  await expect(enter(null)).rejects.toThrow('This room needs your name')
+  // He cancels once, and is a namesake of hers.
+  const room = await enter(null, 'Ann', false, 'Ann B')
   expect([second.user, room.user === first.user]).toEqual([first.user, false])
 
   const shown: string[] = []
@@ -32,7 +36,7 @@ it('the bar speaks another language', async () => {
   const { shows, texts } = load('ann')
   await done(evaluate(blockOf(page, 'Gespeichert'), { openRoom }))
   await shows('Gespeichert')
-  expect(texts('.top button')).toEqual(['Einladen', 'Menu'])
+  expect(texts('.controls button')).toEqual(['Einladen', 'Menu'])
 })
 
 itRunsEveryBlock(page, { shallowRef: 'test/package/routers.test.ts runs it with Vue Router' })

@@ -29,4 +29,12 @@ export const excused: Partial<Record<Release, Readonly<Record<string, string>>>>
     'test/recipes/errors-and-limits.test.ts: has every error class with its code and fields, and every code':
       'It allows no further field, and `RemovedError` has gained `reason`.',
   },
+  '0.14.0': {
+    'test/recipes/app.test.ts: the bar speaks another language':
+      'It allows no further button, and a new room offers "I have a link".',
+    'test/scenario/bar.test.ts: shows one conflict at a time, with both whole values and no author':
+      'Of a long text the bar now shows the place that differs.',
+    'test/scenario/bar.test.ts: shows a key and a record in words, without a time, a UUID or JSON':
+      'Of a record the bar now shows the fields that differ.',
+  },
 }

@@ -4,7 +4,7 @@
  *
  *   npm run test:previous -- [--edited] [PART OF A PATH ...]
  *
- * `--edited` runs only the test files that were changed, moved or deleted since the release.
+ * `--edited` runs only the test files that were changed, moved or deleted since the release. The tests of `excused.ts` are skipped.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtemp, realpath, rm } from 'node:fs/promises'
@@ -14,6 +14,7 @@ import process from 'node:process'
 import { parseArgs } from 'node:util'
 import { root } from '../../scripts/tree.js'
 import { isInHistory, previousRelease, releases } from './builds.js'
+import { excused } from './excused.js'
 import { gitLines, mixTree } from './mixed-tree.js'
 
 /** The tests that mostly use public calls, and their helpers. `programs.test.ts` runs the recipes and the examples. */
@@ -46,7 +47,11 @@ try {
   const tree = await mixTree(previousRelease, files, folder)
   const vitest = join(root, 'node_modules/vitest/vitest.mjs')
   const options = { cwd: tree, env: { ...process.env, COMITY_PART: '' }, stdio: 'inherit' } as const
-  process.exitCode = spawnSync(process.execPath, [vitest, 'run', ...tests], options).status ?? 1
+  const titles = Object.keys(excused[previousRelease] ?? {})
+    .filter((name) => tests.some((file) => name.startsWith(`${file}: `)))
+    .map((name) => name.replace(/^.*?: /, '').replace(/\W/g, '\\$&'))
+  const others = titles.length > 0 ? ['-t', `^(?!.*(${titles.join('|')})$)`] : []
+  process.exitCode = spawnSync(process.execPath, [vitest, 'run', ...tests, ...others], options).status ?? 1
 } finally {
   await rm(folder, { recursive: true, force: true })
 }

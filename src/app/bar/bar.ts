@@ -1,5 +1,6 @@
-/** The bar: a row with the status and the people, one panel below it, and the questions for a person. */
+/** The bar: a row with the status and the people, and over the app one panel and the questions for a person. */
 import { RoomAuthError, StorageError } from '../../client/errors.js'
+import type { Loadable } from '../../client/observable.js'
 import type { Listing } from '../listing.js'
 import type { AnyRoom } from '../opened.js'
 import type { Opening } from '../options.js'
@@ -9,12 +10,16 @@ import { observeSummary } from '../summary.js'
 import type { Words } from '../words.js'
 import { offerAnother, openAsAnother } from './another-person.js'
 import { showConflicts } from './conflicts.js'
-import { button, element, fill, live, setText } from './dom.js'
+import { asIcon, button, element, fill, live, setText, withName } from './dom.js'
+import { describePeople, facesOf, peopleRows } from './faces.js'
 import { invitePanel } from './invite.js'
-import { mount } from './mount.js'
+import { hostOf, mount } from './mount.js'
 import { askForName } from './name-form.js'
 import { asError, attempt, notice } from './notice.js'
+import { Notices } from './notices.js'
+import { Panel } from './panel.js'
 import { pasteForm } from './paste-form.js'
+import { Placement } from './placement.js'
 import { roomList } from './room-list.js'
 import { showWayOut } from './way-out.js'
 
@@ -33,62 +38,80 @@ export class Bar {
   readonly #words: Words
   readonly #listing: Listing | undefined
   readonly #status = live('p', 'status', 'status')
-  readonly #people = element('p', 'people quiet')
+  /** For a screen reader, which does not get the initials. */
+  readonly #people = element('p', 'people unseen')
+  readonly #news = element('div', 'news')
+  readonly #facts = element('div', 'facts', this.#status, this.#people)
+  readonly #faces: HTMLButtonElement
   readonly #invite: HTMLButtonElement
   readonly #menu: HTMLButtonElement
-  readonly #news = element('div', 'line news')
-  readonly #panel = element('div', 'panel')
+  readonly #panel: Panel
+  readonly #question = element('div', 'asking')
   readonly #failure = element('div')
-  readonly #question = element('div')
   readonly #wayOut = element('div')
+  readonly #conflict = element('div')
+  readonly #offer = element('div')
   readonly #root: HTMLElement
+  readonly #placement: Placement
   #entered: Entered | undefined
   #added: HTMLElement | undefined
   #hasStoppedTyping = false
-  /** The button whose panel is open. */
-  #pressed: HTMLButtonElement | undefined
 
   /** `listing` is undefined for an app that passes `secret`. The bar goes when `signal` aborts. */
   constructor(name: string, opening: Opening, listing: Listing | undefined, signal: AbortSignal) {
     const { words, bar, join } = opening
+    const panel = new Panel(signal)
     this.#name = name
     this.#opening = opening
     this.#words = words
     this.#listing = listing
+    this.#panel = panel
     const hasSignaling = [join.signaling ?? []].flat().length > 0
     const link = (): string => listing?.linkTo(listing.present() ?? '') ?? location.href
-    this.#invite = this.#toggle(words.invite, () => [invitePanel(words, link(), hasSignaling)])
-    this.#menu = this.#toggle(words.menu, () => this.#menuParts())
-    this.#invite.hidden = true
+    this.#faces = panel.toggle('', 'faces', (closed) => [this.#peopleList(closed)])
+    this.#invite = panel.toggle(words.invite, 'invite', () => [invitePanel(words, link(), hasSignaling)])
+    this.#menu = asIcon(panel.toggle(words.menu, 'menu', () => this.#menuParts()))
+    this.#faces.setAttribute('aria-label', words.people)
+    this.#faces.hidden = this.#invite.hidden = true
     this.#menu.hidden = !listing
     this.#status.textContent = words.loading
-    const facts = element('div', 'facts', this.#status, this.#people)
-    const row = element('div', 'line top', facts, this.#invite, this.#menu)
-    this.#root = element('section', '', row, this.#news, this.#panel, this.#failure, this.#question, this.#wayOut)
-    this.#root.setAttribute('aria-label', words.bar)
-    this.#root.onkeydown = (event) => {
-      // A page's shortcuts see only the bar's host, and would take typing in its fields for commands.
-      if ((event.target as Element).localName === 'input') event.stopPropagation()
-      if (event.key !== 'Escape') return
-      this.#pressed?.focus()
-      this.#show(undefined)
-    }
-    mount(this.#root, typeof bar === 'boolean' ? undefined : bar, signal)
+    const slots = [this.#failure, this.#wayOut, this.#conflict, this.#offer]
+    const notices = new Notices(words, slots, () => this.#placement.lookSoon())
+    const controls = element('div', 'controls', notices.opener, this.#faces, this.#invite, this.#menu)
+    const row = element('div', 'top', this.#facts, controls)
+    const layers = [panel.element, this.#question, notices.element]
+    const root = element('section', '', row, ...layers)
+    for (const [part, named] of Object.entries({ row, status: this.#status, question: this.#question }))
+      named.setAttribute('part', part)
+    root.setAttribute('aria-label', words.bar)
+    // A page's shortcuts see only the bar's host, and would take typing in its fields for commands.
+    root.onkeydown = (event) => void ((event.target as Element).localName === 'input' && event.stopPropagation())
+    this.#root = root
+
+    const host = hostOf(root)
+    const target = typeof bar === 'object' ? bar : undefined
+    this.#placement = new Placement(
+      { host, root, row, layers },
+      target ? 'placed' : bar === true ? 'auto' : 'floating',
+      signal,
+    )
+    panel.placement = this.#placement
+    mount(host, target, () => this.#placement.look(), signal)
   }
 
   /** Shows the room's status, which also says why the question for a name has to wait. */
   follow(room: AnyRoom): void {
     const words = this.#words
     observeSummary(room).subscribe(({ text, state, cause }) => {
+      const isBad = Boolean(cause) && cause !== 'connecting'
       setText(this.#status, text)
       this.#status.classList.toggle('good', !cause && (state === 'saved' || state === 'local'))
-      this.#status.classList.toggle('bad', Boolean(cause) && cause !== 'connecting')
+      this.#status.classList.toggle('bad', isBad)
+      this.#facts.classList.toggle('long', isBad)
+      this.#placement.isUrgent = isBad && (state !== 'saved' || cause === 'actionWaits' || cause === 'failed')
+      this.#placement.lookSoon()
       if (room.error instanceof StorageError) this.#stopTyping()
-      else if (cause === 'failed')
-        fill(
-          this.#failure,
-          button(words.reload, () => location.reload()),
-        )
+      else if (cause === 'failed') this.#offerReload(text)
     })
     // The status line has only the most urgent error, and not in a developer's words.
     room.addEventListener('error', ({ detail }) => console.warn(detail))
@@ -97,38 +120,45 @@ export class Bar {
 
   /** A link that was lost on its way has led to a new room, so the bar says that, and takes the link. */
   sayNew(isNew: boolean): void {
-    const [words, listing, news] = [this.#words, this.#listing, this.#news]
+    const [words, listing, news, panel] = [this.#words, this.#listing, this.#news, this.#panel]
     if (!listing || isNew === news.hasChildNodes()) return
-    if (this.#pressed?.parentNode === news) this.#show(undefined)
-    const toggle = this.#toggle(words.haveLink, () => [pasteForm(this.#name, words, listing.linkTo)])
-    toggle.addEventListener('click', () => this.#panel.querySelector('input')?.focus())
+    if (panel.pressed?.parentNode === news) panel.close()
+    const toggle = panel.toggle(words.haveLink, 'paste', () => [pasteForm(this.#name, words, listing.linkTo)])
+    toggle.addEventListener('click', () => panel.element.querySelector('input')?.focus())
     fill(news, isNew && element('p', '', words.justMade), isNew && toggle)
+    this.#showFaces()
   }
 
   /** Resolves with null if the person cancels, which she can only without `signal`, or if that aborts. */
-  askName(room: AnyRoom, signal: AbortSignal | undefined): Promise<NameAnswer | null> {
+  askName(people: Loadable<People>, signal: AbortSignal | undefined): Promise<NameAnswer | null> {
     const mayPick = this.#choosesUser
-    this.#show(undefined)
-    const question = { people: observePeople(room), mayPick, isUnique: mayPick, signal }
-    return askForName(this.#words, this.#question, { ...question, offered: mayPick && signal ? readLastName() : '' })
+    const first = signal && { signal, footer: this.#news, offered: mayPick ? readLastName() : '' }
+    this.#panel.close()
+    return askForName(this.#words, this.#question, { people, mayPick, isUnique: mayPick, ...first })
   }
 
   open(entered: Entered): void {
     const { room, address } = entered
-    const [conflict, offer] = [element('div'), element('div', 'offer')]
+    const words = this.#words
     this.#entered = entered
-    this.#root.append(conflict, offer)
+    this.#facts.append(this.#news)
     this.#invite.hidden = false
     this.#menu.hidden = !this.#listing && !this.#choosesUser && !this.#opening.askName
-    observePeople(room).subscribe((people) => setText(this.#people, this.#describe(people, room.user)))
-    showConflicts(room, this.#words, conflict)
-    if (this.#choosesUser) offerAnother(room, address, this.#words, offer)
+    observePeople(room).subscribe((people) => {
+      setText(this.#people, describePeople(words, people, room.user, Boolean(this.#opening.askName)))
+      this.#faces.replaceChildren(...facesOf(people, room.user))
+      this.#showFaces()
+    })
+    showConflicts(room, words, this.#conflict)
+    if (this.#choosesUser) offerAnother(room, address, words, this.#offer)
+    // The app draws its first page now.
+    this.#placement.lookSoon()
   }
 
   addToMenu(part: HTMLElement): void {
     this.#added = part
     this.#menu.hidden = false
-    if (this.#pressed === this.#menu) this.#show(this.#menu, this.#menuParts())
+    if (this.#panel.pressed === this.#menu) this.#panel.open(this.#menu, () => this.#menuParts())
   }
 
   /** The room has not opened. The menu stays, since it leads to another one. */
@@ -138,6 +168,7 @@ export class Bar {
     const text = isCutOff ? words.incompleteLink : words.error(asError(error))
     setText(this.#status, words.notOpened)
     this.#status.className = 'status bad'
+    this.#placement.isUrgent = true
     fill(this.#failure, notice(words, { text, choices: isCutOff ? [] : [[words.reload, () => location.reload()]] }))
   }
 
@@ -155,7 +186,7 @@ export class Bar {
     dialog.append(notice(words, { text: words.cannotStore, choices }))
     dialog.onclose = () => {
       dialog.remove()
-      fill(this.#failure, button(words.reload, reload))
+      this.#offerReload(words.cannotStore)
     }
     this.#root.append(dialog)
     if (dialog.isConnected) dialog.showModal()
@@ -166,46 +197,47 @@ export class Bar {
     return this.#opening.join.user === undefined
   }
 
-  #describe(people: People, self: string): string {
-    const words = this.#words
-    const names = [...people].flatMap(([user, { name, isHere }]) => (isHere && user !== self ? name : []))
-    const own = this.#opening.askName && people.get(self)?.name
-    if (own && names.length === 0) return words.aloneAs(own)
-    if (own) return words.names([words.you(own), ...names.sort((a, b) => a.localeCompare(b))])
-    return names.length > 0 ? words.count(names.length + 1) : words.alone
+  #offerReload(text: string): void {
+    fill(this.#failure, notice(this.#words, { text, choices: [[this.#words.reload, () => location.reload()]] }))
   }
 
-  #toggle(label: string, build: () => (HTMLElement | undefined)[]): HTMLButtonElement {
-    const toggle = button(label, () => (this.#pressed === toggle ? this.#show(undefined) : this.#show(toggle, build())))
-    toggle.setAttribute('aria-expanded', 'false')
-    return toggle
+  /** In a new room the person is alone, and a phone needs the space to say that it is new. */
+  #showFaces(): void {
+    this.#faces.hidden = !this.#faces.firstElementChild || this.#news.hasChildNodes()
+    this.#placement.lookSoon()
   }
 
-  #show(pressed: HTMLButtonElement | undefined, parts: (HTMLElement | undefined)[] = []): void {
-    this.#pressed?.setAttribute('aria-expanded', 'false')
-    this.#pressed = pressed
-    pressed?.setAttribute('aria-expanded', 'true')
-    this.#root.classList.toggle('in-menu', pressed === this.#menu)
-    fill(this.#panel, ...parts)
+  #peopleList(closed: AbortSignal): HTMLElement {
+    const [list, room] = [element('ul'), this.#entered?.room as AnyRoom]
+    const people = observePeople(room)
+    const draw = (): void => fill(list, ...peopleRows(this.#words, people.current, room.user))
+    people.subscribe(draw, { signal: closed })
+    draw()
+    // A long list scrolls, which a keyboard can do only with the focus.
+    return Object.assign(list, { tabIndex: 0 })
   }
 
   #menuParts(): (HTMLElement | undefined)[] {
     const [entered, listing] = [this.#entered, this.#listing]
-    const rooms = listing && roomList(this.#name, this.#words, listing, !this.#opening.invited)
-    return [entered && this.#personButtons(entered), this.#added, rooms]
+    const rooms = listing ? roomList(this.#name, this.#words, listing, !this.#opening.invited) : []
+    return [entered && this.#personButtons(entered), this.#added, ...rooms]
   }
 
   #personButtons({ room, address, changePerson }: Entered): HTMLElement {
     const [words, people, choosesUser] = [this.#words, observePeople(room), this.#choosesUser]
     const name = this.#opening.askName ? people.current.get(room.user)?.name : undefined
     /** The panel closes, so the result shows where failures do. */
-    const choice = (label: string, choose: () => unknown): HTMLElement =>
-      button(label, () => {
+    const choice = (label: string, choose: () => unknown): HTMLElement => {
+      const item = button('', () => {
         const problem = live('p', 'alert', 'warning')
-        this.#show(undefined)
-        fill(this.#failure, problem)
-        void attempt(words, problem, problem, choose).then(() => problem.textContent || problem.remove())
+        const box = element('div', 'notice', problem)
+        this.#panel.close()
+        fill(this.#failure, box)
+        void attempt(words, problem, problem, choose).then(() => problem.textContent || box.remove())
       })
+      fill(item, ...withName(label, name ?? ''))
+      return item
+    }
     const rename = async (): Promise<void> => {
       const question = { people, mayPick: false, isUnique: choosesUser, renamed: room.user }
       const answer = await askForName(words, this.#question, question)
@@ -213,7 +245,7 @@ export class Bar {
     }
     return element(
       'div',
-      'buttons',
+      'items',
       name && choosesUser && choice(words.notMe(name), async () => (await changePerson()) || words.noStorage),
       name && choice(words.changeName, rename),
       choosesUser && choice(words.anotherPerson, () => openAsAnother(room, address, words)),

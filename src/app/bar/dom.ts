@@ -1,6 +1,6 @@
 /** Builds the bar's elements. Text is only ever set as text. */
 
-type Child = Node | string | false | undefined
+export type Child = Node | string | false | undefined
 
 export function element<K extends keyof HTMLElementTagNameMap>(
   tag: K,
@@ -9,6 +9,7 @@ export function element<K extends keyof HTMLElementTagNameMap>(
 ): HTMLElementTagNameMap[K] {
   const created = document.createElement(tag)
   if (className) created.className = className
+  if (tag === 'button' || tag === 'input') created.setAttribute('part', tag)
   created.append(...children.flatMap((child) => child || []))
   return created
 }
@@ -46,6 +47,27 @@ export function fill(parent: HTMLElement, ...children: readonly Child[]): void {
   const next = parent.firstChild ? parent : (parent.closest('section') ?? parent)
   next.tabIndex = -1
   next.focus({ preventScroll: true })
+}
+
+/** Puts the element into the browser's top layer, or takes it out. Without that layer its style makes it a fixed box. */
+export function raise(layer: HTMLElement, isOpen: boolean): void {
+  layer.classList.toggle('open', isOpen)
+  if (!layer.showPopover || !layer.isConnected) return
+  if (!isOpen) layer.removeAttribute('popover')
+  else if (!layer.matches(':popover-open')) Object.assign(layer, { popover: 'manual' }).showPopover()
+}
+
+/** The text with each mention of the name in a `bdi`, so that a name of another direction does not reorder its sentence. */
+export function withName(text: string, name: string): Child[] {
+  return name ? text.split(name).flatMap((part, i) => [i > 0 && element('bdi', '', name), part]) : [text]
+}
+
+/** A button that shows only its icon. A screen reader and a tooltip have its label. */
+export function asIcon(control: HTMLButtonElement): HTMLButtonElement {
+  control.title = control.textContent ?? ''
+  control.setAttribute('aria-label', control.title)
+  control.replaceChildren(element('span', 'unseen', control.title))
+  return control
 }
 
 /** True for an address that other devices cannot open. */

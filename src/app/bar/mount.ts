@@ -2,8 +2,8 @@
 import { element } from './dom.js'
 import { style } from './style.js'
 
-/** Keeps `content` at the top of `target`, or of the body, until `signal` aborts. */
-export function mount(content: HTMLElement, target: Element | undefined, signal: AbortSignal): void {
+/** The element that holds `content`. It is in no page yet. */
+export function hostOf(content: HTMLElement): HTMLElement {
   const host = element('div')
   host.setAttribute('data-comity-bar', '')
   const shadow = host.attachShadow({ mode: 'open' })
@@ -14,20 +14,24 @@ export function mount(content: HTMLElement, target: Element | undefined, signal:
     shadow.adoptedStyleSheets = [sheet]
   } else shadow.append(element('style', '', style))
   shadow.append(content)
+  return host
+}
 
-  // An app may replace the children of its body at any time, and the bar then returns.
+/** Keeps `host` at the top of `target`, or of the body, until `signal` aborts. Calls `placed` each time that it gets there. */
+export function mount(host: HTMLElement, target: Element | undefined, placed: () => void, signal: AbortSignal): void {
+  const page = document
+  // An app may replace the children of its body at any time, and a router the body itself. The bar then returns.
   const watcher = new MutationObserver(place)
   function place(): void {
-    const parent = target ?? document.body
-    if (signal.aborted || host.parentNode === parent) return
+    const parent = target ?? page.body
+    if (signal.aborted || !parent || host.parentNode === parent) return
     parent.prepend(host)
-    watcher.observe(parent, { childList: true })
-    // A body that centres its content in a row would put the bar beside that content.
-    const { display, flexDirection } = getComputedStyle(parent)
-    host.toggleAttribute('data-above', !target && display === 'flex' && flexDirection.startsWith('row'))
+    for (const node of target ? [target] : [parent, page.documentElement, page])
+      watcher.observe(node, { childList: true })
+    placed()
   }
-  if (target ?? document.body) place()
-  else document.addEventListener('DOMContentLoaded', place)
+  if (target ?? page.body) place()
+  else page.addEventListener('DOMContentLoaded', place)
   signal.addEventListener('abort', () => {
     watcher.disconnect()
     host.remove()

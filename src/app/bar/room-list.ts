@@ -11,7 +11,7 @@ import { attempt, notice } from './notice.js'
 import { go, pasteForm } from './paste-form.js'
 
 /** `reloads`: a change of room loads the page again. */
-export function roomList(name: string, words: Words, listing: Listing, reloads: boolean): HTMLElement {
+export function roomList(name: string, words: Words, listing: Listing, reloads: boolean): HTMLElement[] {
   const { others, present, linkTo } = listing
   const list = element('ul')
   const warners = new Map<string, () => void>()
@@ -34,9 +34,16 @@ export function roomList(name: string, words: Words, listing: Listing, reloads: 
   }
   const problem = live('p', 'alert', 'warning')
   // The second half of a double click would make a second room.
-  const making = button(words.newRoom, ({ detail: clicks }) => clicks < 2 && attempt(words, heading, problem, openNew))
-  const heading: HTMLElement = element('div', 'line', element('h2', '', words.rooms), making)
-  return element('div', 'stack', heading, problem, list, pasteForm(name, words, linkTo))
+  const making: HTMLElement = element(
+    'div',
+    'items',
+    button(words.newRoom, ({ detail: clicks }) => clicks < 2 && attempt(words, making, problem, openNew)),
+  )
+  // The list comes last, since it loads later and can be long.
+  return [
+    element('div', 'stack', making, problem, pasteForm(name, words, linkTo)),
+    element('div', 'stack', element('h2', '', words.rooms), list),
+  ]
 }
 
 interface Row {
@@ -50,13 +57,18 @@ function titleOf(words: Words, room: KnownRoom): string {
 }
 
 function presentRow(words: Words, room: KnownRoom): Row {
-  const about = element('div', '', element('b', '', titleOf(words, room)), element('p', 'quiet', words.thisRoom))
+  const about = element(
+    'div',
+    '',
+    element('b', '', element('bdi', '', titleOf(words, room))),
+    element('p', 'quiet', words.thisRoom),
+  )
   return { row: element('li', '', about), warn() {} }
 }
 
 function otherRow(words: Words, others: OtherRooms, room: KnownRoom, href: string): Row {
   const { secret } = room
-  const link = element('a', '', titleOf(words, room))
+  const link = element('a', '', element('bdi', '', titleOf(words, room)))
   link.href = href
   link.onclick = (event) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return

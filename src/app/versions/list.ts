@@ -37,7 +37,7 @@ export class VersionList {
       if (Date.now() - this.#toldAt > undoFor) fill(this.#outcome)
       void this.#load()
     }
-    this.opener = element('div', 'buttons', button(words.title, open))
+    this.opener = element('div', 'items', button(words.title, open))
   }
 
   async #load(): Promise<void> {

@@ -1,0 +1,52 @@
+/** Apps of several layouts in one page. The query names the layout, and each has the buttons "First" and "Last". */
+
+const buttons = '<button>First</button><input aria-label="Title"><span style="flex: 1"></span><button>Last</button>'
+const tabs =
+  '<a href="#a" style="flex: 1">Home</a><a href="#b" style="flex: 1">Find</a><button style="flex: 1">Last</button>'
+const paragraphs = '<p>One line of a long page.</p>'.repeat(80)
+
+/** The style and the body of each layout. */
+export const layouts = {
+  plain: ['', `<main><h1>Plans</h1>${buttons}</main>`],
+  growing: ['body { margin: 0 } main { min-height: 100vh; display: flow-root }', `<main>${buttons}</main>`],
+  canvas: [
+    'canvas { position: fixed; inset: 0; width: 100%; height: 100%; z-index: 2147483647; background: #e8efe4 } nav { position: fixed; inset: auto 8px 8px; z-index: 2147483647; display: flex }',
+    `<canvas></canvas><nav>${buttons}</nav>`,
+  ],
+  header: [
+    'header { position: fixed; inset: 0 0 auto; height: 56px; display: flex; align-items: center; background: #ddd } main { padding-top: 56px }',
+    `<header>${buttons}</header><main>${paragraphs}</main>`,
+  ],
+  shell: [
+    'html, body, #root { height: 100%; margin: 0; overflow: hidden } #root { display: flex; flex-direction: column } main { flex: 1 } nav { display: flex; height: 52px; background: #ddd }',
+    `<div id="root"><main><button>First</button><input aria-label="Title"></main><nav>${tabs}</nav></div>`,
+  ],
+  columns: [
+    'body { display: flex; margin: 0; height: 100vh } aside, main { flex: 1; min-width: 0 } aside { background: #ddd }',
+    '<aside><button>First</button></aside><main><button style="float: right">Last</button><input aria-label="Title" size="8"></main>',
+  ],
+  grid: [
+    'body { display: grid; grid-template-rows: 1fr auto; margin: 0; height: 100dvh } nav { display: flex; height: 52px }',
+    `<main><button>First</button><input aria-label="Title"></main><nav>${tabs}</nav>`,
+  ],
+  long: ['', `<main>${buttons}${paragraphs}</main>`],
+  dark: ['body { background: navy } #root { color: white }', `<div id="root"><h1>Plans</h1>${buttons}</div>`],
+  oklch: ['body { background: oklch(20% 0.04 260) } #root { color: white }', `<div id="root">${buttons}</div>`],
+  gradient: [
+    'body { background: linear-gradient(#013, #102) } #root { color: white }',
+    `<div id="root">${buttons}</div>`,
+  ],
+} as const
+
+export type Layout = keyof typeof layouts
+
+/** The app draws itself before the room opens. */
+export const layoutsApp = `
+import { colorOf, openRoom } from 'comity/app'
+const query = new URLSearchParams(location.search)
+const [style, body] = ${JSON.stringify(layouts)}[query.get('layout') ?? 'plain']
+document.head.appendChild(document.createElement('style')).textContent = 'body { font-family: system-ui, sans-serif }' + style
+document.body.innerHTML = body
+const room = await openRoom('plans', { askName: true, bar: query.get('bar') ?? true })
+Object.assign(globalThis, { room, colorOf })
+`
