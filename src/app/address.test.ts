@@ -1,5 +1,7 @@
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
+import * as Y from 'yjs'
 import { createSecret, RoomAuthError } from '../index.js'
+import { ComityProvider } from '../yjs/index.js'
 import { inviteLink, nameRoom, openRoom } from './index.js'
 import { listRooms } from './rooms.js'
 import { blockedStorage, planVisits } from './test-window.js'
@@ -128,6 +130,21 @@ it('says that a room is new until its first write, also after a reload, and take
   expect(ann.texts('.news > *, .panel *')).toEqual([])
   const later = await open('ann', first.location.href, {}, { sessionStorage: first.sessionStorage })
   expect(later.texts('.news > *')).toEqual([])
+})
+
+it.each(['a variable', 'a document'])('a room is new until %s changes, and not only until that opens', async (kind) => {
+  const { open, network, done } = await planVisits()
+  const { room, texts, shows } = await open('ann')
+  const [title, doc] = [room.variable('title', { initial: '' }), new Y.Doc()]
+  const provider = new ComityProvider(room, 'note', doc)
+  onTestFinished(() => void provider.destroy())
+  await network.advance(10_000)
+  await shows('Saved')
+  expect(texts('.news button')).toEqual(['I have a link'])
+  if (kind === 'a variable') await done(title.set('Rome'))
+  else doc.getText().insert(0, 'Rome')
+  await network.advance(100)
+  expect(texts('.news button')).toEqual([])
 })
 
 it('a name is no work, a second person ends the news, and an invited page has none', async () => {

@@ -17,6 +17,7 @@ import { nameMax, namesOf, observePeople, peopleOf } from './people.js'
 import { checkAnswer, type NameAnswer, readUser, storeLastName, storeUser } from './person.js'
 import { isJustMade, type KnownRoom, noteUsed } from './rooms.js'
 import { keepText } from './texts.js'
+import { whenUsed } from './used.js'
 
 /** The options of `join` that a visit has chosen, and that each further handle needs. */
 export type Chosen = Pick<JoinOptions, 'secret' | 'create' | 'user'>
@@ -113,10 +114,13 @@ export class Visit {
     // An app that awaits its room starts its router now.
     this.#follower?.lookSoon()
     if (askName && given.user === undefined) this.#followName(room, address, hasAnswered)
-    if (known && this.#listing) {
-      this.#followSaving(room, known, this.#listing)
-      this.#awaitUse(room, known)
-    }
+    if (known && this.#listing) this.#followSaving(room, known, this.#listing)
+    if (known && isJustMade(known.secret))
+      whenUsed(room, () => {
+        noteUsed(known.secret)
+        this.#bar?.sayNew(false)
+      })
+    else this.#bar?.sayNew(false)
     if (this.#opening.versions)
       void import('./versions/earlier-versions.js').then(
         (late) => late.start(room, this.#opening, this.#bar),
@@ -228,23 +232,5 @@ export class Visit {
       hasSent = true
       others.send().catch(console.warn)
     }, this.#end)
-  }
-
-  /** A room is no longer new after its first write, or once a second person has come. */
-  #awaitUse(room: AnyRoom, { secret }: KnownRoom): void {
-    const used = (): void => {
-      noteUsed(secret)
-      this.#bar?.sayNew(false)
-      for (const stop of stops) stop()
-    }
-    // The person's name may still count as unsaved, so only a rise is a write.
-    let unsaved = room.unsaved.current
-    const stops = [
-      room.unsaved.subscribe((count) => {
-        if (count > unsaved) used()
-        unsaved = count
-      }),
-      observePeople(room).subscribe(({ size }) => size > 1 && used()),
-    ]
   }
 }

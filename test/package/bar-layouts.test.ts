@@ -82,7 +82,7 @@ async function violationsIn(page: Page): Promise<unknown> {
 }
 
 const floats: Partial<Record<Layout, boolean>> = {
-  ...{ plain: false, growing: false, dark: false },
+  ...{ plain: false, growing: false, backdrop: false },
   ...{ canvas: true, header: true, shell: true, columns: true, grid: true },
 }
 

@@ -9,6 +9,10 @@ const paragraphs = '<p>One line of a long page.</p>'.repeat(80)
 export const layouts = {
   plain: ['', `<main><h1>Plans</h1>${buttons}</main>`],
   growing: ['body { margin: 0 } main { min-height: 100vh; display: flow-root }', `<main>${buttons}</main>`],
+  backdrop: [
+    'i { position: absolute; inset: 0 0 auto; height: 200px; z-index: -1; background: #def }',
+    `<i></i><main>${buttons}</main>`,
+  ],
   canvas: [
     'canvas { position: fixed; inset: 0; width: 100%; height: 100%; z-index: 2147483647; background: #e8efe4 } nav { position: fixed; inset: auto 8px 8px; z-index: 2147483647; display: flex }',
     `<canvas></canvas><nav>${buttons}</nav>`,

@@ -45,7 +45,10 @@ export function inFlow(parent: Element): Element[] {
 
 /** True if the app has pinned a header over the top of the window. */
 export function hasHeader(host: Element): boolean {
-  return document.elementsFromPoint(innerWidth / 2, 30).some((element) => {
+  const found = document.elementsFromPoint(innerWidth / 2, 30)
+  // What lies beneath the row, such as a background, is no header.
+  const place = host.hasAttribute('data-floating') ? -1 : found.lastIndexOf(host)
+  return (place < 0 ? found : found.slice(0, place)).some((element) => {
     const { top, width, height } = element.getBoundingClientRect()
     const isWide = top < 30 && width > 0.9 * innerWidth && height < innerHeight / 2
     return isWide && element !== host && /fixed|absolute/.test(getComputedStyle(element).position)

@@ -65,7 +65,7 @@ label { gap: 2px }
 .faces .face { box-shadow: 0 0 0 1.5px var(--paper) }
 .faces .face + .face { margin-inline-start: -3px }
 .menu, .later { position: relative; width: 40px }
-.menu::before { content: ""; width: 20px; border-top: 4px dotted }
+.menu::before { content: ""; width: 4px; height: 4px; border-radius: 50%; background: currentColor; box-shadow: -7px 0, 7px 0; forced-color-adjust: none }
 
 .pill .top, .panel, .asking, .notices.open, dialog {
   z-index: 2147483647; position: fixed; inset: auto; max-width: calc(100% - 16px); overflow: auto; overscroll-behavior: contain;
