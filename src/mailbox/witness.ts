@@ -1,6 +1,6 @@
 /**
  * Signaling is the witness of a page (X9, X10). A page that reaches it goes on without a lost majority. A page that
- * reaches neither is *cut off*, and its history is a draft. This file gathers the facts for `witnessRules`, and takes their steps.
+ * reaches neither is *cut off*, and its history is a draft. This file observes the page for `witnessRules`, and takes their steps.
  */
 import type { MailboxParts } from '../client/page/mailbox.js'
 import {
@@ -22,6 +22,7 @@ import type { Opening } from './opening.js'
 import type { Outage } from './outage.js'
 import type { Reader } from './reader.js'
 import type { Sender } from './sender.js'
+import { factsOf, isActive, type Observation } from './witness-facts.js'
 
 /** Time between two looks that no event causes, ms. No event tells that signaling has fallen silent, and at the start a person waits. */
 const lookEvery = { inVisit: 100, later: 500 } as const
@@ -145,7 +146,7 @@ export class Witness {
     }
     if (suspended) return
     this.#lookLater()
-    let facts = this.#facts()
+    let facts = factsOf(this.#observe())
     for (let step = goingOn.decide(witnessRules, facts); step !== 'wait'; step = goingOn.decide(witnessRules, facts)) {
       if (step === 'be-sure') this.#enter('sure')
       else if (step === 'cut-off') this.#enter('cut-off', facts.lacksBox)
@@ -154,7 +155,7 @@ export class Witness {
       else if (step === 'ask-host') this.#askHost()
       else if (step === 'ping' || step === 'probe') this.#ping(step === 'probe')
       else this.#fork(step)
-      facts = this.#facts()
+      facts = factsOf(this.#observe())
     }
     if (this.isCutOff && facts.lacksBox) this.#tryBox()
     // Not at the end of a draft, since the host that follows a merge tries the same box.
@@ -185,15 +186,16 @@ export class Witness {
     })
   }
 
-  #facts(): WitnessFacts {
+  /** Notes what has changed since the last call. Only `look` may call it, since each pause is observed once. */
+  #observe(): Observation {
     const { peer } = this.#parts
-    const [{ connection }, outage] = [peer, this.#outage]
+    const [{ connection }, line, abroad] = [peer, this.#outage.look(), this.#abroad]
     const [{ status }, found, now] = [connection, this.#parts.surroundings(), this.#now]
     const { error, visit } = this.#reader
     const before = this.#lookedAt
     this.#lookedAt = connection.clock.now()
-    const { isDoubtful, isAnswered, isSilent, isOffline, changedAt } = outage.look()
-    const company = isDoubtful ? [] : this.#abroad.filter(({ connected }) => connected)
+    const { isDoubtful, isAnswered } = line
+    const company = isDoubtful ? [] : abroad.filter(({ connected }) => connected)
     const isReady = status?.phase === 'ready'
     if (isAnswered) this.#group = undefined
     else this.#start.keepsTries = false
@@ -211,42 +213,25 @@ export class Witness {
     this.#wasReady ||= isReady
     const isFirstOnline = isReady && isAnswered && !this.#wasReadyOnline
     this.#wasReadyOnline ||= isFirstOnline
-    const isUnseenTab = ({ peerId, link }: MemberRecord): boolean =>
-      link === 'broadcast' && !found.shown.includes(peerId)
-    const hasCalls = connection.isWanted || connection.predictions.isWaiting || this.#gate.wantsDraft
-    const voters = peer.members.filter(({ role }) => role === 'voter')
-    const isLed = company.some(({ peerId }) => peerId === status?.raftLeader)
-    const needsDisk = peer.isIdle || (!connection.isVisible && connection.predictions.isWaiting)
-    const isActive = !peer.isIdle && (connection.isVisible || connection.isWaiting)
-    const isDialing = this.isCutOff && isActive && found.isAsking && !isAnswered
+    const [{ isIdle, members }, start] = [peer, this.#start]
+    const isDialing = this.isCutOff && isActive({ isIdle, page: connection }) && found.isAsking && !isAnswered
     return {
-      ...{ now, isReady, isAnswered, state: this.#state, lostAt: this.#lostAt },
-      ...{ retryAt: this.#retryAt, pingAt: this.#pingAt, hasRoom: this.#start.hasRoom },
-      pausedFor: before && !this.#isWaking ? elapsedAtMost(before, this.#lookedAt) : 0,
-      knowsKeeper: knowsKeeper(found),
-      ...{ isSilent, isOffline, changedAt, isAsking: Boolean(found.isAsking) },
-      doubtsLineUntil: isDialing ? this.#line.worksSince(changedAt) : changedAt,
-      hearsMajority,
-      unheardAt: hearsMajority ? this.#lostAt : this.#unheardAt,
-      isUnsure: Boolean(found.isUnsure),
-      isVisit: connection.keepsCalls,
-      hasRead: !this.#awaitsVisit && (visit.stage === 'applied' || Boolean(error) || isLed),
-      hasCompany: company.length > 0,
-      hasVoters: company.some(({ role }) => role === 'voter'),
-      followsUnseenTab: isFirstOnline && company.length === 0 && found.others.some(isUnseenTab),
-      followsSoleVoter: voters.length === 1 && voters.every(({ peerId }) => found.shown.includes(peerId)),
-      needsOthers: this.#abroad.some(({ role }) => role === 'voter'),
-      group: this.#group?.state ?? null,
-      hasForked: status?.history !== this.#history || now < this.#retryAt,
-      isActive,
-      hasStake:
-        !isReady || company.length > 0 || connection.isHolding || connection.isWaiting || this.#sender.isSending,
-      wantsDraft: hasCalls || (!this.#wasReady && !peer.isIdle),
-      // Until the worker runs, no look-up is under way that a founding could skip.
-      mayFound: found.hasIdentity && this.#mayFound,
-      lacksBox: isAnswered && this.#start.lacksBox,
-      hasWrites: this.#start.hasRoom && connection.predictions.isWaiting,
-      keepsLease: this.isCutOff && !needsDisk && this.#gate.keepsLease,
+      given: {
+        ...{ now, hearsMajority, state: this.#state, lostAt: this.#lostAt, group: this.#group?.state ?? null },
+        ...{ retryAt: this.#retryAt, pingAt: this.#pingAt, hasRoom: start.hasRoom, isVisit: connection.keepsCalls },
+        pausedFor: before && !this.#isWaking ? elapsedAtMost(before, this.#lookedAt) : 0,
+      },
+      ...{ line, found, status, members, abroad, company, isIdle, isFirstOnline, page: connection, gate: this.#gate },
+      ...{ unheardAt: this.#unheardAt, history: this.#history, awaitsVisit: this.#awaitsVisit },
+      wasReady: this.#wasReady,
+      isWriting: connection.predictions.isWaiting,
+      worksSince: isDialing ? this.#line.worksSince(line.changedAt) : undefined,
+      box: {
+        isRead: visit.stage === 'applied' || Boolean(error),
+        isSending: this.#sender.isSending,
+        isLacking: start.lacksBox,
+        mayFound: this.#mayFound,
+      },
     }
   }
 
@@ -321,8 +306,8 @@ export class Witness {
     const [{ changedAt }, unheardAt] = [this.#outage.look(), this.#unheardAt]
     // Probes prove nothing if their socket was lost since then, or a majority was heard.
     const isVoid = (): boolean => {
-      const facts = this.#facts()
-      return this.isCutOff || facts.changedAt !== changedAt || this.#unheardAt !== unheardAt || awaitsElection(facts)
+      const isElecting = awaitsElection({ hearsMajority: this.#hearsMajority, lostAt: this.#lostAt, now: this.#now })
+      return this.isCutOff || this.#outage.look().changedAt !== changedAt || this.#unheardAt !== unheardAt || isElecting
     }
     if (!this.isCutOff && ((await links()?.reasonAgainstFork()) || (await this.#followsBox(isVoid)) || isVoid())) return
     // A browser without a log drafts on the copy, if the box answers although signaling does not.

@@ -253,8 +253,8 @@ function mayDraft(facts: WitnessFacts): boolean {
 }
 
 /** Voters that hear each other elect a leader as soon as their time-outs fit the line (M5). */
-export function awaitsElection({ hearsMajority, lostAt, now }: WitnessFacts): boolean {
-  return hearsMajority && now < lostAt + groupWaits
+export function awaitsElection(facts: Pick<WitnessFacts, 'hearsMajority' | 'lostAt' | 'now'>): boolean {
+  return facts.hearsMajority && facts.now < facts.lostAt + groupWaits
 }
 
 /** A dial into a gap stays silent for seconds after the line is back. */
