@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { decodeInstruction } from '../machine/instruction.js'
 import { defaultSettings } from '../machine/settings.js'
 import { machineVersion } from '../machine/version.js'
-import { foundingLockName, identityLockName, lifeLockName, memoryRoomLockName } from '../shared/life.js'
+import { foundingLockName, identityLockName, keptLockName, lifeLockName, memoryRoomLockName } from '../shared/life.js'
 import { MemoryDisk, MemoryStorage } from '../storage/memory.js'
 import { type Resident, Residents } from './adopt.js'
 import type { HeldLock, IdentityStore, Registrar } from './browser.js'
@@ -270,6 +270,16 @@ describe('[L1][L4] a tab that starts while another tab holds a dead identity', (
     const residents = residentsOf()
     const look = () => void residents.adopt([peerId])
     expect(await startAmid(peerId, look, () => residents.review())).toBe(peerId)
+  })
+
+  it("[N4] knows that a resident's identity is older than the one that was used last", async () => {
+    const peerId = await formerly()
+    const kept = await locks.hold(keptLockName('r', peerId))
+    await identities.create()
+    const claimed = claim()
+    await new Promise((resolve) => setTimeout(resolve))
+    kept?.release()
+    expect(await claimed).toMatchObject({ peerId, isOlder: true })
   })
 
   it('keeps other tabs from checking the identity while it asks for it', async () => {

@@ -67,7 +67,7 @@ export async function claimIdentity(options: TabContext, preferred: PeerId | nul
   }
   for (const { peerId } of known) {
     const claim = await claimKnown(options, peerId, false)
-    if (claim) return claim
+    if (claim) return { ...claim, isOlder: peerId !== known[0]?.peerId }
   }
   for (const { peerId } of known) {
     if (peerId === preferred) continue
