@@ -266,7 +266,10 @@ export class Opening implements VisitStart {
       peer.recover('never').catch(() => {})
     } else if (step !== 'fork-copy') return
     else if (await links()?.reasonAgainstFork()) start.probeAt = this.#now + probeEvery
-    else if (isValid() && this.#outage.look().changedAt === changedAt) {
+    else {
+      // A page that signaling shows may have saved a grant since the read, and have fallen silent only then.
+      if (isValid() && showsPages(surroundings())) await this.#reader.read().then(() => this.#reader.take())
+      if (!isValid() || this.#outage.look().changedAt !== changedAt) return
       start.hasForked = true
       if (this.#events.hasWitness) this.#silent = surroundings().shown.filter((id) => !this.#linked.includes(id))
       await follow(true)

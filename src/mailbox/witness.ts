@@ -58,6 +58,7 @@ export class Witness {
   #unheardAt = never
   #triedSince = never
   #begunAt = 0
+  #returnedAt = 0
   #retryAt = 0
   #pingAt = 0
   #wasReady = false
@@ -191,7 +192,7 @@ export class Witness {
     const { peer } = this.#parts
     const [{ connection }, line, abroad] = [peer, this.#outage.look(), this.#abroad]
     const [{ status }, found, now] = [connection, this.#parts.surroundings(), this.#now]
-    const { error, visit } = this.#reader
+    const { error, visit, readAt } = this.#reader
     const before = this.#lookedAt
     this.#lookedAt = connection.clock.now()
     const { isDoubtful, isAnswered } = line
@@ -227,7 +228,8 @@ export class Witness {
       isWriting: connection.predictions.isWaiting,
       worksSince: isDialing ? this.#line.worksSince(line.changedAt) : undefined,
       box: {
-        isRead: visit.stage === 'applied' || Boolean(error),
+        // A read that has failed during the outage says nothing of the box now.
+        isRead: visit.stage === 'applied' || (Boolean(error) && readAt >= this.#returnedAt),
         isSending: this.#sender.isSending,
         isLacking: start.lacksBox,
         mayFound: this.#mayFound,
@@ -244,6 +246,7 @@ export class Witness {
     this.#start.keepsTries ||= lacksBox
     if (state === 'cut-off' && this.#state === 'sure') this.#history = connection.status?.history
     if (state === 'cut-off') this.#stopReading()
+    if (state === 'returning') this.#returnedAt = this.#now
     this.#state = state
     this.#awaitsVisit = state === 'returning'
     const begun = (isLooking: boolean): void => {
