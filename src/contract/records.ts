@@ -253,8 +253,8 @@ export interface WriteTrace {
   readonly history: string
   /** The write is not sent again after the page has lost its holds: it has a fence, or relies on a hold. */
   readonly needsHold: boolean
-  /** Null if no session has the write. */
-  readonly sent: { readonly session: SessionId; readonly number: number } | null
+  /** Null if no session has the write. `after`: the index that its host had applied when it sent the write. */
+  readonly sent: { readonly session: SessionId; readonly number: number; readonly after: number } | null
 }
 
 /** The losses of an ended history, as a `reset` event reports them. */

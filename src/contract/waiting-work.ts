@@ -12,6 +12,8 @@ export interface WaitingWrite {
   readonly values: readonly number[]
   /** Equal for writes that are copied together or not at all. */
   readonly revision: number
+  /** Set if the first write was sent. The room had not applied it up to this index, and may have since. */
+  readonly after?: number
 }
 
 export interface WaitingWork {

@@ -3,6 +3,7 @@ import { NoQuorumError, OutcomeUnknownError } from '../client/errors.js'
 import { type Gate, keysOf } from '../client/page/connection/calls.js'
 import type { PagePeer } from '../client/page/peer.js'
 import type { Call } from '../contract/messages.js'
+import type { Command } from '../machine/command.js'
 import { reducerPrefixOf } from '../shared/reducer-copy.js'
 import { EndedRevisions } from './ended-revisions.js'
 
@@ -25,6 +26,8 @@ export interface GateOwner {
   check(): void
   /** The app has called `recover()` in a draft. Calls `show`. */
   lifted(): void
+  /** As in `WaitingWorkStore`. */
+  merge(command: Command, roundTrip: () => Promise<unknown>): Promise<unknown> | undefined
 }
 
 interface Held {
@@ -47,6 +50,11 @@ export class DraftGate implements Gate {
   #isChecking = false
   /** The decisions among the writes that a host has, and has not answered. */
   #deciding = 0
+  /** The plain writes that a host has, and has not answered. */
+  readonly #plain = new Set<AnyCommand>()
+  /** Those that are older than this visit, or in doubt. They may end in a merge, so later writes of their keys wait. */
+  readonly #earlier = new Set<AnyCommand>()
+  readonly #earlierKeys = new Set<string>()
   #held: Held[] = []
   /** Counts the page's hosts. */
   #host = 0
@@ -97,6 +105,10 @@ export class DraftGate implements Gate {
     return this.#peer.connection.call(this.#roundTrip)
   }
 
+  visitBegins(): void {
+    for (const command of this.#plain) this.#putFirst(command)
+  }
+
   hostEnded(): void {
     this.#host += 1
   }
@@ -107,9 +119,8 @@ export class DraftGate implements Gate {
     const hasChanged = state !== before || isChecking !== this.#isChecking
     this.#state = state
     this.#isChecking = isChecking
-    // Each call asks again, and may wait again.
-    if (hasChanged && state !== 'shut') for (const { run } of this.#held.splice(0)) run()
-    this.#tellWhy()
+    if (hasChanged) this.#retry()
+    else this.#tellWhy()
   }
 
   keeps(keys: readonly string[]): boolean {
@@ -131,7 +142,9 @@ export class DraftGate implements Gate {
     const mustWait = this.#mustWait(command)
     const isDecision = !mustWait && !this.#isDrafted(command) && !isTick(command)
     if (isDecision) this.#owner.check()
-    if (!mustWait && !(this.#isChecking && (isDecision || this.isWaiting))) return false
+    const isLater = this.#earlier.size > 0 && !this.#earlier.has(command)
+    const follows = isLater && (this.isWaiting || keysOf(command).some((key) => this.#earlierKeys.has(key)))
+    if (!mustWait && !follows && !(this.#isChecking && (isDecision || this.isWaiting))) return false
     this.#hold(namesOf(command), retry, isWrite)
     return true
   }
@@ -147,7 +160,7 @@ export class DraftGate implements Gate {
     if (call.type === 'recover' && call !== ownFork && call.founds !== 'at-once') return this.#recover(post)
     const isRead = 'consistency' in call && call.consistency !== 'local' && call !== this.#roundTrip
     // S16: a release that overtook a write would let it replace the next holder's.
-    const followsWrite = call.type === 'release' && this.#isChecking && this.#held.some(({ isWrite }) => isWrite)
+    const followsWrite = call.type === 'release' && this.#keepsOrder && this.#held.some(({ isWrite }) => isWrite)
     if (!isRead && !followsWrite && call.type !== 'write') return post()
     return new Promise((resolve) => {
       const { connection } = this.#peer
@@ -158,7 +171,7 @@ export class DraftGate implements Gate {
       if (call.type === 'write') {
         this.#revisions.restate(call.command)
         if (!this.holds(call.command, retry, true)) resolve(this.#write(call, post))
-      } else if (this.#isChecking ? this.isWaiting : call.type === 'view' && this.#isBehind([call.name]))
+      } else if (this.#keepsOrder ? this.isWaiting : call.type === 'view' && this.#isBehind([call.name]))
         this.#hold([], retry)
       else resolve(this.#read(post))
     })
@@ -177,9 +190,20 @@ export class DraftGate implements Gate {
     const { command } = call
     const decisions = Number(!this.#isDrafted(command) && !isTick(command))
     this.#deciding += decisions
-    const answer = await post().finally(() => {
+    if (this.#isDrafted(command)) this.#plain.add(command)
+    let answer: T
+    try {
+      answer = await post()
+    } catch (error) {
+      if (error instanceof OutcomeUnknownError && this.#isDrafted(command)) {
+        this.#putFirst(command)
+        await this.#owner.merge(command, () => this.roundTrip())
+      }
+      throw error
+    } finally {
       this.#deciding -= decisions
-    })
+      this.#settled(command)
+    }
     if (!this.isClosed || this.#isDrafted(command)) return answer
     const [host, before] = [this.#host, this.#listed()]
     const { connection } = this.#peer
@@ -198,6 +222,29 @@ export class DraftGate implements Gate {
     if (ids.length === 0 && (answer as { succeeded: boolean }).succeeded) return answer
     if (ids.length > 0) await connection.call({ type: 'dismiss', ids })
     return connection.calls.send(call, post)
+  }
+
+  #putFirst(command: AnyCommand): void {
+    this.#earlier.add(command)
+    for (const key of keysOf(command)) this.#earlierKeys.add(key)
+  }
+
+  #settled(command: AnyCommand): void {
+    this.#plain.delete(command)
+    if (!this.#earlier.delete(command) || this.#earlier.size > 0) return
+    this.#earlierKeys.clear()
+    this.#retry()
+  }
+
+  /** Each call asks again, and may wait again. */
+  #retry(): void {
+    if (this.#state !== 'shut') for (const { run } of this.#held.splice(0)) run()
+    this.#tellWhy()
+  }
+
+  /** True while each call waits behind those that wait here. */
+  get #keepsOrder(): boolean {
+    return this.#isChecking || this.#earlier.size > 0
   }
 
   /** The host refuses if the page is in its draft already, or is just forking it. */

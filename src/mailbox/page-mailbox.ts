@@ -108,7 +108,9 @@ export class PageMailbox implements OpenMailbox {
       },
     })
     if (this.settings.witness)
-      this.#witness = new Witness(parts, this.start, this.#box, this.#reader, this.#sender, this.#outage)
+      this.#witness = new Witness(parts, this.start, this.#box, this.#reader, this.#sender, this.#outage, (...given) =>
+        this.#waitingWork.merge(...given),
+      )
     peer.documents.mailbox = {
       all: () => this.#documents.all().map(([name, updates]) => ({ name, updates })),
       add: (name, updates) => this.#documents.takeOwn(name, updates),

@@ -16,7 +16,7 @@ import type { MemberRecord } from '../contract/messages.js'
 import { elapsedAtMost, type Instant, type Timer } from '../shared/instant.js'
 import type { Box } from './box.js'
 import { BoxCheck } from './box-check.js'
-import { DraftGate, ownFork } from './draft-gate.js'
+import { DraftGate, type GateOwner, ownFork } from './draft-gate.js'
 import { LineTest } from './line-test.js'
 import type { Opening } from './opening.js'
 import type { Outage } from './outage.js'
@@ -75,7 +75,15 @@ export class Witness {
   #lookedAt: Instant | undefined
   #timer: Timer | undefined
 
-  constructor(parts: MailboxParts, start: Opening, box: Box, reader: Reader, sender: Sender, outage: Outage) {
+  constructor(
+    parts: MailboxParts,
+    start: Opening,
+    box: Box,
+    reader: Reader,
+    sender: Sender,
+    outage: Outage,
+    merge: GateOwner['merge'],
+  ) {
     const { peer } = parts
     this.#sender = sender
     this.#parts = parts
@@ -90,6 +98,7 @@ export class Witness {
       found: () => this.#state === 'sure' && this.#enter('returning'),
     })
     this.#gate = new DraftGate(peer, {
+      merge,
       look: this.look,
       isCutOff: () => this.#state === 'cut-off',
       lacksBox: () => start.keepsTries,
@@ -125,6 +134,7 @@ export class Witness {
   /** A visit has begun: with a new host, after a sleep, or after signaling's return. */
   begun(hasSlept?: boolean): void {
     this.#begunAt = this.#now
+    this.#gate.visitBegins()
     this.#lookLater()
     // The server's list is as new as its answer.
     if (hasSlept && this.#awaitsVisit) this.#start.answered()

@@ -3,19 +3,32 @@ import type { EndedStore } from '../../contract/merges.js'
 import type { WaitingWork } from '../../contract/waiting-work.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { CarriedChange } from '../../machine/store/command.js'
-import { originOf, tagLength } from '../../machine/store/origins.js'
+import { deletionsMax, lastChange, originOf, tagLength } from '../../machine/store/origins.js'
+import type { Origin } from '../../machine/store/state.js'
 import { type Dot, dotsCover } from '../../shared/dots.js'
 import { hashOf } from '../../shared/value-hash.js'
 
 /** A write replaces the room's value if that is the one under it, or one of the page's own results. */
 export function waitingStoreOf({ id, nonce, writes }: WaitingWork, { store }: MachineState): EndedStore {
-  const changes = writes.map(({ key, value, guard, values, revision }): CarriedChange => {
-    const [origin, dot] = [originOf(store.origins, key), [`${id}.1`, revision] as Dot]
-    const at = values.indexOf(hashOf(store.items.get(key)?.value))
+  const { origins, items } = store
+  // A key without an origin may have had a deletion that the room has forgotten, before the oldest one that it knows.
+  const [oldest] = origins.deleted.size < deletionsMax ? [] : origins.deleted.values()
+  const changes = writes.map(({ key, value, guard, values, revision, after = Infinity }): CarriedChange => {
+    const [origin, dot] = [originOf(origins, key), [`${id}.1`, revision] as Dot]
+    const at = values.indexOf(hashOf(items.get(key)?.value))
     // Another page's update may have come to the same result: two sales from a stock of 100 both write 99.
     const isOwn = origin?.narrow?.runs[0]?.[0].startsWith(nonce.slice(-tagLength)) ?? true
-    const replaces = origin && (at === 0 || (at > 0 && isOwn)) && !dotsCover(origin.dots, dot)
-    return { key, value, guard, dots: replaces ? [dot, origin.dots[0]] : [dot] }
+    // The room may have had a sent write, and another page may have taken it back or done its task.
+    const isUndone = writtenAt(origin ?? oldest) > after && values[0] !== values.at(-1)
+    const replaces = origin && (at === 0 ? !isUndone : at > 0 && isOwn) && !dotsCover(origin.dots, dot)
+    // A write collides if it replaces a value that the room has had, and the room knows nothing of its key.
+    const replaced = replaces ? origin.dots[0] : !origin && isUndone && lastChange(origins)
+    return { key, value, guard, dots: replaced ? [dot, replaced] : [dot] }
   })
   return { id, lineage: { roomId: id, epoch: 0, forkId: '' }, clock: new Map(), changes, counters: [] }
+}
+
+/** A carried value gets a new revision, and keeps the dot of a history that may have been longer. */
+function writtenAt(origin: Origin | undefined): number {
+  return origin ? Math.min(origin.revision, origin.dots[0][1]) : 0
 }

@@ -86,7 +86,8 @@ export class PageWrites {
       gate: () => this.#gate(write),
       numbered: (number) => {
         write.isInDoubt = true
-        write.trace = { ...write.trace, history: this.#history, sent: { session: session.id ?? 0, number } }
+        const sent = { session: session.id ?? 0, number, after: this.#context.machine.appliedIndex }
+        write.trace = { ...write.trace, history: this.#history, sent }
       },
       settle: (result) => result && this.#settle(write, result),
     })

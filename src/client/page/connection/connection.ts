@@ -435,6 +435,8 @@ export class RoomConnection {
         for (const [id, trace] of event.traces ?? []) {
           const waiting = this.#waiting.get(id)
           if (waiting) waiting.trace = trace
+          for (const one of this.predictions.ofCommand.get(waiting?.command as Command) ?? [])
+            one.sentAfter = trace.sent?.after
         }
         if (event.traces) break
         this.#dropTraces()

@@ -24,19 +24,24 @@ export interface Run {
 /** What a waiting write will do to one key. */
 export interface Prediction {
   readonly key: string
-  readonly apply: (value: Bytes) => Bytes
+  apply: (value: Bytes) => Bytes
   /** The first and the last run that views have shown, and the last one that the write has used. */
   first?: Run
   shown?: Run
   sent?: Run
   /** The last run whose result the mailbox has stored (X10). */
   stored?: Run
-  /** How its write was called. `isTied`: its transaction writes several keys. Absent if it stands for no write. */
+  /** As `after` of a `WaitingWrite`. Set only if the answer takes long. */
+  sentAfter?: number | undefined
+  /** Set if no host can tell whether the room has had its write. True until the mailbox hands its result to a merge (X10). */
+  isInDoubt?: boolean
+  /** How its write was called. `isTied`: its transaction writes several keys. `retry`: it is an edit's. Absent if it stands for no write. */
   terms?: {
     readonly fence: FenceCheck | null
     readonly ephemeral?: boolean
     readonly rule?: MergeRule
     readonly isTied?: boolean
+    readonly retry?: unknown
   }
   /** Set by the first of its ends: views that contain its write, the write's answer, or the end of its edit. */
   hasEnded?: true
