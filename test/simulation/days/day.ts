@@ -118,7 +118,7 @@ function resultOf({ judge, story, figures, world }: Town, command: string): DayR
       doubleWinsOfSaved: doubleWins.saved,
       doubleWinsOfUnsaved: doubleWins.unsaved,
       lostSaved: breaking('undone', 'listed', 'missing'),
-      lostLocal: breaking('lost-local'),
+      lostLocal: breaking('lost-local', 'lost-rejected'),
       listed: works.filter(({ isListed }) => isListed).length,
       comparisons: judge.comparisons.failures + swaps,
       swaps,

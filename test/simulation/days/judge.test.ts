@@ -66,6 +66,20 @@ describe('[X7] the judge', () => {
     expect(rules()).toEqual(['won-again'])
   })
 
+  it.each([
+    ['lacks it', () => storeOf(), ['lost-rejected']],
+    ['shows it', storeOf, []],
+  ] as const)('judges a page that says `saved` after a write has rejected, and %s', (_, screenOf, expected) => {
+    const { judge, show, rules, ann } = court(true)
+    const note: Work = { id: 'Ann1', kind: 'note', browser: 'Ann', begunAt: 1, key: 'note/1' }
+    judge.works.push(note)
+    judge.typed(ann, note)
+    judge.rejected(note)
+    note.typedAt = undefined
+    show(ann, 'saved', screenOf(note))
+    expect(rules()).toEqual(expected)
+  })
+
   it('lets a later value replace a saved one, and no earlier value', () => {
     const { open, show, call, rules, ann } = court()
     const [first, second] = [1, 2].map(() => call(ann, 'shared', 'title')) as [Work, Work]

@@ -25,6 +25,7 @@ export type Rule =
   | 'stale'
   | 'lost-local'
   | 'lost-with-tab'
+  | 'lost-rejected'
   | 'never-saved'
   | 'passed-early'
   | 'own-key-listed'
@@ -73,7 +74,7 @@ export class Witness {
 export interface JudgeOptions {
   now(): number
   tell(line: string, work?: Work): void
-  /** Also convicts for a write that is lost after `local`, for a person's own key that is listed, for a wrong comparison, and for a win of what was saved while its call waited (X10). */
+  /** Also convicts for a write that is lost after `local` or after its call has rejected, for a person's own key that is listed, for a wrong comparison, and for a win of what was saved while its call waited (X10). */
   readonly drafts: boolean
 }
 
@@ -122,6 +123,13 @@ export class Judge {
   typed(page: Witness, work: Work): void {
     work.typedAt = this.#options.now()
     this.#unsaved.set(work, page)
+  }
+
+  /** The call of a typed write has rejected. Its person has still typed it, so a later `saved` speaks of it too. */
+  rejected(work: Work): void {
+    if (!this.#options.drafts || work.typedAt === undefined) return
+    work.hasRejected = true
+    work.localAt ??= this.#options.now()
   }
 
   /** The person dismisses all that this screen lists. She gives up that work, and the values that it has replaced. */
@@ -198,7 +206,7 @@ export class Judge {
     for (const work of this.works) {
       const rule = isReady && this.#lacks(work, screen) ? this.#whyDue(page, work, saving) : null
       if (isOnScreen(work, screen) && isReady && work.doneAt !== undefined) page.seen.add(work)
-      if (rule) this.#miss(page, work, rule)
+      if (rule) this.#miss(page, work, work.hasRejected ? 'lost-rejected' : rule)
       else page.lacks.delete(work)
     }
   }

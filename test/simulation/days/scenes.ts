@@ -23,6 +23,8 @@ const readFor = { views: 1_500, game: 6_500 } as const
 const logoutsPerLeave = 0.15
 /** The share of offline visits that begin with a move. Among the other calls, only one in 30 is a move. */
 const movesPerOfflineWork = 0.4
+/** What people type around a locked phone. Only a list has a chain of updates, so it comes twice. */
+const typedKinds: readonly Kind[] = ['note', 'deletion', 'own', 'shared', 'list', 'list', 'edit']
 const hour = 3_600_000
 
 export class Scenes {
@@ -97,6 +99,11 @@ export class Scenes {
       ])
       if (first && second) await scene(first, second, rest)
       await this.#pause()
+    }
+    if (town.hasDrafts) {
+      this.#prng = town.world.prng.fork('locked phone')
+      await this.#lockedPhone()
+      this.#prng = prng
     }
     await this.#evening()
   }
@@ -265,6 +272,34 @@ export class Scenes {
     await town.pass(readFor.views)
     for (const person of people) play(person)
     await this.#part(people)
+    await this.#pause()
+  }
+
+  /** Two people work together. Her line falls silent, she types, and she locks her phone within 2 s. The other goes on, and she wakes. */
+  async #lockedPhone(): Promise<void> {
+    const [town, prng] = [this.#town, this.#prng]
+    const [person, other] = prng.shuffled(this.#people)
+    if (!person || !other) return
+    const type = (one: Person): void => one.tabs[0]?.begin(prng.pick(typedKinds))
+    const tabs = await this.#gather([person, other])
+    await town.pass(2 * lease, () => town.isRoomWhole)
+    await this.#awaitSaved(tabs)
+    town.setLine(person, 'silent')
+    for (let i = prng.integer(1, 4); i > 0; i--) {
+      type(person)
+      await town.pass(prng.pick([20, 150, 500]))
+    }
+    town.sleep(person)
+    type(other)
+    await this.#awaitSaved(other.tabs)
+    if (prng.chance(0.5)) await this.#leave(other)
+    await town.pass(prng.pick([0, 5_000, 25_000]))
+    town.setLine(person, 'up')
+    town.show(person)
+    await town.pass(prng.pick([0, 300, 1_500]))
+    if (prng.chance(0.5)) type(person)
+    await this.#awaitSaved(person.tabs)
+    await this.#part([person, other])
     await this.#pause()
   }
 

@@ -172,6 +172,8 @@ export class Tab {
     const ranUntil = Math.min(this.person.asleepSince ?? world.now, this.frozenAt ?? world.now, blockedAt)
     const storedUpTo = ranUntil - storedWithin
     if (this.#isLeaving || storedUpTo < this.#witness.runsSince) return
+    // A first visit stores no write until the room has loaded.
+    if (storedUpTo < (this.#town.firstReady.get(this.#witness.browser) ?? Infinity)) return
     judge.ended(this.#witness, storedUpTo)
     this.seat?.ended(storedUpTo)
   }
@@ -304,6 +306,8 @@ export class Tab {
   look(): void {
     const room = this.#room
     if (!room || this.#isLeaving) return
+    const { firstReady, world } = this.#town
+    if (this.isReady && !firstReady.has(this.#witness.browser)) firstReady.set(this.#witness.browser, world.now)
     this.#saving = this.#town.savingOf(room)
     this.#town.judge.look(this.#witness, this.isReady, this.#saving, this.#screen())
     this.seat?.look(this.#saving === 'saved', this.#cutOffFor)
@@ -476,6 +480,7 @@ export class Tab {
     const what = `${this.name}: ${work ? `${work.id} (${call})` : call} rejects with`
     this.#town.tell(`${what} ${error}`, work)
     if (this.#isLeaving && error instanceof ComityError) return
+    if (work && work.kind !== 'edit') judge.rejected(work)
     // The key that follows a vote is a write like any other.
     const isVote = work?.kind === 'vote' && work.number === undefined && error instanceof ComityError
     if (isVote && judge.votes.rejected(work, this.person.name, error))

@@ -61,6 +61,8 @@ export class Town {
   readonly story: Story
   readonly figures: CallFigures = new CallFigures()
   readonly people: readonly Person[]
+  /** By browser, when a page of it was first ready. True ms. */
+  readonly firstReady: Map<string, number> = new Map()
   readonly joinOptions: TownOptions['joinOptions']
   readonly savingOf: TownOptions['savingOf']
   /** X10: a page that is cut off or has slept decides nothing, so only a box that fails for long excuses its win. */

@@ -25,7 +25,7 @@ export interface Work {
   round?: string
   /** The value for which the revision of a `swap` stands. Undefined if the key was absent. */
   expected?: Value | undefined
-  /** When the page handed a write to the library. Undefined again once that call has failed, which tells its person. */
+  /** When the page handed a write to the library. Undefined again once that call has settled. */
   typedAt?: number | undefined
   /** When its call resolved. */
   doneAt?: number
@@ -34,6 +34,8 @@ export interface Work {
   savedAt?: number
   /** It counts as `local` since its page has ended, which was at least a second after it. */
   hasOutlastedTab?: true
+  /** Its call has rejected, and it counts as `local` since then. */
+  hasRejected?: true
   /** A person has begun to delete this note. */
   isDeleted?: true
   /** A page has shown it in `room.unmerged`, or in a game's `dropped`. */
