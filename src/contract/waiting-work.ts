@@ -8,7 +8,10 @@ export interface WaitingWrite {
   /** Null for a deletion. */
   readonly value: Uint8Array | null
   readonly guard: Guard
-  /** `hashOf` the value under the first write, and then of each result. The room may have one that the page has not heard of. */
+  /**
+   * `hashOf` the value under the first write, and then of each result. The room may have one that the page has not heard of.
+   * Empty for a write that was refused, and may only be listed.
+   */
   readonly values: readonly number[]
   /** Equal for writes that are copied together or not at all. */
   readonly revision: number

@@ -183,6 +183,37 @@ describe('[X10] her write reaches the room, and its answer does not', () => {
   })
 })
 
+describe('[S2][X10] she types while she holds a lock, and sleeps beyond its lease', () => {
+  const cases = [1_000, 100, 400, 3_000].flatMap((ms) => [false, true].map((typesOn) => [ms, typesOn] as const))
+  it.each(everyNth(cases, 3))(
+    'her text is listed, and not written (after %i ms; she types on: %s)',
+    async (ms, typesOn) => {
+      const { ann, ben, doubles, network, done, until } = await pair('ben', 'cat')
+      const { store } = ann.room
+      const fence = await done(ann.room.locks.acquire('desk'))
+      doubles.setLine('ann', 'silent')
+      const calls = [
+        store.set('note', 'a'),
+        store.set('note', 'ab'),
+        store.set('new', 1),
+        store.set('fenced', 1, { fence }),
+      ]
+      const results = Promise.allSettled(calls)
+      await network.advance(ms)
+      doubles.setAsleep('ann', true)
+      await network.advance(30_000)
+      doubles.setLine('ann', 'up')
+      doubles.setAsleep('ann', false)
+      await until(() => fence.state === 'lost')
+      if (typesOn) await ann.set('note', 'abc')
+      expect(await done(results)).toMatchObject(Array(4).fill({ reason: { code: 'stale-fence' } }))
+      await ann.saved()
+      expect([await ben.store(), ann.saving.current.state]).toEqual([{ note: typesOn ? 'abc' : 'old ' }, 'local'])
+      expect(Object.fromEntries(listed(ann))).toEqual({ new: 1, ...(!typesOn && { note: 'ab' }) })
+    },
+  )
+})
+
 describe('[X10] a visit ends before the room has loaded', () => {
   /** Ben's phone has just fallen asleep, so the start of Ann's visit waits for him. */
   async function endEarly(

@@ -1,5 +1,5 @@
 /** Keeps decisions out of a draft (X10). Each command that its call has not declared as drafted waits here. */
-import { NoQuorumError, OutcomeUnknownError } from '../client/errors.js'
+import { NoQuorumError, OutcomeUnknownError, StaleFenceError } from '../client/errors.js'
 import { type Gate, keysOf } from '../client/page/connection/calls.js'
 import type { PagePeer } from '../client/page/peer.js'
 import type { Call } from '../contract/messages.js'
@@ -27,7 +27,7 @@ export interface GateOwner {
   /** The app has called `recover()` in a draft. Calls `show`. */
   lifted(): void
   /** As in `WaitingWorkStore`. */
-  merge(command: Command, roundTrip: () => Promise<unknown>): Promise<unknown> | undefined
+  merge(command: Command, isRefused: boolean, roundTrip: () => Promise<unknown>): Promise<unknown> | undefined
 }
 
 interface Held {
@@ -195,9 +195,10 @@ export class DraftGate implements Gate {
     try {
       answer = await post()
     } catch (error) {
-      if (error instanceof OutcomeUnknownError && this.#isDrafted(command)) {
+      const isRefused = error instanceof StaleFenceError
+      if ((isRefused || error instanceof OutcomeUnknownError) && this.#isDrafted(command)) {
         this.#putFirst(command)
-        await this.#owner.merge(command, () => this.roundTrip())
+        await this.#owner.merge(command, isRefused, () => this.roundTrip())
       }
       throw error
     } finally {

@@ -1,6 +1,6 @@
 /**
  * Stores the writes and lasting votes that wait in this page's memory, and sends those of the browser's other pages (X10, S19).
- * This page's own writes go the same way if their outcome is unknown.
+ * This page's own writes go the same way if their outcome is unknown, or a lost hold refuses them.
  * They have a mark of their own, whose lock a suspended page keeps: that page may still send its writes itself.
  */
 import { OutcomeUnknownError } from '../client/errors.js'
@@ -51,6 +51,7 @@ export class WaitingWorkStore {
   /** The keys of the writes in doubt, and the merge that has yet to collect those. */
   readonly #doubted = new Set<string>()
   #merged: Promise<unknown> | undefined
+  readonly #refused = new WeakSet<Prediction>()
   #timer: Timer | undefined
   #wasReady = false
 
@@ -117,14 +118,18 @@ export class WaitingWorkStore {
   /**
    * Merges a plain write whose outcome no host can tell, as it would be merged if this page had ended. Resolves when the room
    * has it or lists it, or has ended. Undefined if nothing is to merge. An edit keeps its text in its own `draft`.
+   * `isRefused`: the page has lost a hold (S2), so the write is only listed. An app that has named a fence wants no more.
    */
-  merge(command: Command, caughtUp: () => Promise<unknown>): Promise<unknown> | undefined {
+  merge(command: Command, isRefused: boolean, caughtUp: () => Promise<unknown>): Promise<unknown> | undefined {
     const { connection, platform, nonce } = this.#peer
     const doubted = (connection.predictions.ofCommand.get(command) ?? []).filter(
       (one) => isLasting(one) && !one.terms?.retry && !one.hasEnded && one.isInDoubt === undefined,
     )
-    if (doubted.length === 0) return
+    if (doubted.length === 0 || (isRefused && doubted.some(({ terms }) => terms?.fence))) return
+    // A later `set` may have settled by the time of the merge.
+    const lasts = this.#merged ? [] : this.#chains.flatMap((chain) => chain.slice(-1))
     for (const one of doubted) {
+      if (isRefused) this.#refused.add(one)
       one.isInDoubt = true
       if (this.#doubted.has(one.key)) continue
       this.#doubted.add(one.key)
@@ -136,7 +141,13 @@ export class WaitingWorkStore {
     this.#merged ??= caughtUp()
       .then(async () => {
         const chains = this.#chains.map((chain) => chain.filter(({ isInDoubt }) => isInDoubt))
-        const writes = chains.filter(isChain).flatMap((chain, i) => this.#resultOf(chain, i) ?? [])
+        const isLaterSet = ({ terms, isInDoubt }: Prediction): boolean => terms?.rule === undefined && !isInDoubt
+        const replaced = new Set(lasts.filter(isLaterSet).map(({ key }) => key))
+        const writes = chains.filter(isChain).flatMap((chain, i) => {
+          const write = this.#resultOf(chain, i)
+          if (!write || !chain.some((one) => this.#refused.has(one))) return write ?? []
+          return replaced.has(write.key) ? [] : { ...write, values: [] }
+        })
         this.#merged = void this.#doubted.clear()
         for (const one of chains.flat()) one.isInDoubt = false
         // With the mark's id, the room would take the later writes of that mark for known ones.

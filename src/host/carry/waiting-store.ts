@@ -13,7 +13,7 @@ export function waitingStoreOf({ id, nonce, writes }: WaitingWork, { store }: Ma
   const { origins, items } = store
   // A key without an origin may have had a deletion that the room has forgotten, before the oldest one that it knows.
   const [oldest] = origins.deleted.size < deletionsMax ? [] : origins.deleted.values()
-  const changes = writes.map(({ key, value, guard, values, revision, after = Infinity }): CarriedChange => {
+  const changes = writes.flatMap(({ key, value, guard, values, revision, after = Infinity }): CarriedChange | [] => {
     const [origin, dot] = [originOf(origins, key), [`${id}.1`, revision] as Dot]
     const at = values.indexOf(hashOf(items.get(key)?.value))
     // Another page's update may have come to the same result: two sales from a stock of 100 both write 99.
@@ -22,7 +22,9 @@ export function waitingStoreOf({ id, nonce, writes }: WaitingWork, { store }: Ma
     const isUndone = writtenAt(origin ?? oldest) > after && values[0] !== values.at(-1)
     const replaces = origin && (at === 0 ? !isUndone : at > 0 && isOwn) && !dotsCover(origin.dots, dot)
     // A write collides if it replaces a value that the room has had, and the room knows nothing of its key.
-    const replaced = replaces ? origin.dots[0] : !origin && isUndone && lastChange(origins)
+    const mustCollide = !origin && (isUndone || values.length === 0)
+    const replaced = replaces ? origin.dots[0] : mustCollide && lastChange(origins)
+    if (mustCollide && !replaced) return []
     return { key, value, guard, dots: replaced ? [dot, replaced] : [dot] }
   })
   return { id, lineage: { roomId: id, epoch: 0, forkId: '' }, clock: new Map(), changes, counters: [] }

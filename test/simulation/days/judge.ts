@@ -217,7 +217,7 @@ export class Judge {
       if (isOnList(work, screen, true)) work.isListed = true
       if (work.isExcused || !isOnList(work, screen, false)) continue
       if (work.savedAt !== undefined) this.convict('listed', `${page.name} lists the saved ${describe(work)}`, work)
-      else if (work.kind === 'own' && this.#options.drafts)
+      else if (work.kind === 'own' && this.#options.drafts && !work.isRefused)
         this.convict('own-key-listed', `${page.name} lists ${describe(work)}, whose key only one browser writes`, work)
     }
   }

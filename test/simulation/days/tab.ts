@@ -1,6 +1,13 @@
 /** One page of the app: it makes a person's calls, and shows the judge its screen. */
 import { Doc } from 'yjs'
-import { ComityError, type Lock, LockLostError, type Room, UnsentWorkError } from '../../../src/index.js'
+import {
+  ComityError,
+  type Lock,
+  LockLostError,
+  type Room,
+  StaleFenceError,
+  UnsentWorkError,
+} from '../../../src/index.js'
 import { type Replicated, replicate } from '../../../src/reducer/index.js'
 import { settled } from '../../../src/simulation/doubles/macrotask.js'
 import type { Prng } from '../../../src/simulation/doubles/prng.js'
@@ -480,6 +487,7 @@ export class Tab {
     const what = `${this.name}: ${work ? `${work.id} (${call})` : call} rejects with`
     this.#town.tell(`${what} ${error}`, work)
     if (this.#isLeaving && error instanceof ComityError) return
+    if (work && error instanceof StaleFenceError) work.isRefused = true
     if (work && work.kind !== 'edit') judge.rejected(work)
     // The key that follows a vote is a write like any other.
     const isVote = work?.kind === 'vote' && work.number === undefined && error instanceof ComityError

@@ -36,6 +36,8 @@ export interface Work {
   hasOutlastedTab?: true
   /** Its call has rejected, and it counts as `local` since then. */
   hasRejected?: true
+  /** A lost hold has refused it, so it may only be listed. */
+  isRefused?: true
   /** A person has begun to delete this note. */
   isDeleted?: true
   /** A page has shown it in `room.unmerged`, or in a game's `dropped`. */

@@ -33,7 +33,7 @@ export interface Prediction {
   stored?: Run
   /** As `after` of a `WaitingWrite`. Set only if the answer takes long. */
   sentAfter?: number | undefined
-  /** Set if no host can tell whether the room has had its write. True until the mailbox hands its result to a merge (X10). */
+  /** Set if no host can tell whether the room has had its write, or a lost hold refuses it. True until the mailbox hands its result to a merge (X10). */
   isInDoubt?: boolean
   /** How its write was called. `isTied`: its transaction writes several keys. `retry`: it is an edit's. Absent if it stands for no write. */
   terms?: {
