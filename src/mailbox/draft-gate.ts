@@ -3,7 +3,6 @@ import { NoQuorumError, OutcomeUnknownError, StaleFenceError } from '../client/e
 import { type Gate, keysOf } from '../client/page/connection/calls.js'
 import type { PagePeer } from '../client/page/peer.js'
 import type { Call } from '../contract/messages.js'
-import type { Command } from '../machine/command.js'
 import { reducerPrefixOf } from '../shared/reducer-copy.js'
 import { EndedRevisions } from './ended-revisions.js'
 
@@ -38,6 +37,7 @@ interface Held {
 }
 
 type AnyCommand = Parameters<Gate['refuse']>[0]
+type Command = Extract<Call, { type: 'write' }>['command']
 
 export class DraftGate implements Gate {
   /** The app has called `recover()` in this draft. */
