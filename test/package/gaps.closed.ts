@@ -107,6 +107,42 @@ async function lockedPhone({ role }: Of<'lockedPhone'>): Promise<void> {
   expect(puts).toBeLessThanOrEqual(2)
 }
 
+/** She sleeps this long, ms: until her link is dead. After 8 s she still joins Ben's fork with her calls. */
+const sleepsFor = 32_000
+
+async function typedText({ role }: Of<'typedText'>): Promise<void> {
+  const [ann, ben] = (await meet(folder, url, 2, role)) as [Person, Person]
+  const { stop, wake } = await stoppable(ann.page.context())
+  await ann.page.evaluate(() => window.room.store.set('title', 'Our'))
+  await ann.saved()
+  await ann.beginGap('dropped')
+  await ann.page.evaluate(() => {
+    const { room, note } = window
+    const rejected = (error: Error): void => note(`rejected: ${error.name}`)
+    for (const title of ['Our t', 'Our trip']) room.store.set('title', title).catch(rejected)
+    for (const letter of 'abc') room.store.update<string>('list', (list = '') => list + letter).catch(rejected)
+  })
+  await pass(1_000)
+  stop()
+  try {
+    await ben.page.evaluate(() => window.room.store.set('city', 'Rome'))
+    await ben.saved()
+    ann.mend()
+    await pass(sleepsFor)
+  } finally {
+    wake()
+  }
+  await ann.saved()
+  console.log((await ann.takeSeen()).filter((line) => /^(rejected|work)/.test(line)).join('; '))
+  for (const { page } of [ann, ben]) {
+    const found = await page.evaluate(async () => {
+      const entries = (await window.room.store.entries('')).map(({ key, value }) => [key, value])
+      return [Object.fromEntries(entries), window.room.unmerged.current]
+    })
+    expect(found).toEqual([{ title: 'Our trip', list: 'abc', city: 'Rome' }, []])
+  }
+}
+
 async function stalls({ count }: Of<'stalls'>): Promise<void> {
   const [ann] = (await meet(folder, url, 1)) as [Person]
   await ann.page.evaluate(() => window.hold('pen'))
@@ -227,7 +263,7 @@ const storyWithin = 240_000
 const story: Story = JSON.parse(json)
 try {
   await Promise.race([
-    { holders, lockedPhone, stalls, upload, dialog, newRoom }[story.kind](story as never),
+    { holders, lockedPhone, typedText, stalls, upload, dialog, newRoom }[story.kind](story as never),
     pass(storyWithin).then(() => Promise.reject(new Error(`the story has not ended within ${storyWithin} ms`))),
   ])
   expect(Phone.errors).toEqual([])

@@ -25,6 +25,13 @@ function addLockedPhone(role: Role): void {
   }
 }
 
+function addTypedText(role: Role): void {
+  stories[`[X10] what the ${role} of two types on a silent line outlasts her locked phone`] = {
+    kind: 'typedText',
+    role,
+  }
+}
+
 function addStalls(count: number): void {
   stories[`[X10] a lone holder notices none of ${count} stalls of 1.5 s`] = { kind: 'stalls', count }
 }
@@ -66,6 +73,8 @@ addNewRoom('offline', 'ready', true)
 if (isThorough) {
   addHolders(2, 'follower', ['dropped', 6_000])
   addLockedPhone('follower')
+  addTypedText('leader')
+  addTypedText('follower')
   addStalls(20)
   addUpload(10_000_000, 2_000)
   addDialog(true)
