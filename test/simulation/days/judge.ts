@@ -216,8 +216,10 @@ export class Judge {
     for (const work of this.works) {
       if (isOnList(work, screen, true)) work.isListed = true
       if (work.isExcused || !isOnList(work, screen, false)) continue
+      // A refused write is listed just before its call rejects.
+      const mayBeRefused = work.isRefused || (work.typedAt !== undefined && this.#unsaved.get(work) === page)
       if (work.savedAt !== undefined) this.convict('listed', `${page.name} lists the saved ${describe(work)}`, work)
-      else if (work.kind === 'own' && this.#options.drafts && !work.isRefused)
+      else if (work.kind === 'own' && this.#options.drafts && !mayBeRefused)
         this.convict('own-key-listed', `${page.name} lists ${describe(work)}, whose key only one browser writes`, work)
     }
   }
