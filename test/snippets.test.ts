@@ -22,7 +22,8 @@ function moduleOf({ text }: Block): string {
   const isImport = (line: string) => /^import .* from '/.test(line)
   const lines = text.replace(/^export (default )?/gm, '').split('\n')
   const body = lines.filter((line) => !isImport(line))
-  return [...lines.filter(isImport), preamble, 'export async function snippet() {', ...body, '}', ''].join('\n')
+  const declared = text.includes("import type { Room } from 'comity'") ? preamble.replace(', Room', '') : preamble
+  return [...lines.filter(isImport), declared, 'export async function snippet() {', ...body, '}', ''].join('\n')
 }
 
 async function complaintsOf(folder: string): Promise<string[]> {

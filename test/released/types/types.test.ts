@@ -95,7 +95,8 @@ describe.runIf(released.length > 0)("today's types", () => {
     const isNewest = release === releaseNames.at(-1)
     const breaks = breaksBetween(entries, today, libraryBuilt).filter(({ kind }) => isNewest || kind !== 'may now be')
     // The library gives no program these options back, so only a program that passes the new value meets it.
-    const newChoice = /^(Node)?JoinOptions\.(partition may now be "reopen"|defaults may now be "2027-02")$/
+    const newChoice =
+      /^(Node)?JoinOptions\.(partition may now be "reopen"|defaults may now be "2027-02")$|^OpenRoomOptions\.bar may now be "floating"$/
     expect(breaks.map(textOf).filter((text) => !newChoice.test(text))).toEqual([])
   })
 })
