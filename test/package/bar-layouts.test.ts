@@ -1,55 +1,28 @@
 /** The bar in apps of several layouts, on a phone's screen, with the installed package. */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { type Browser, type BrowserContext, chromium, type Locator, type Page } from '@playwright/test'
-import { afterAll, beforeAll, it, onTestFinished } from 'vitest'
-import { chromiumArgs } from '../../scripts/chromium.js'
-import { freePort } from '../../scripts/port.js'
-import { testChromium } from '../chromium.js'
+import type { BrowserContext, Locator, Page } from '@playwright/test'
+import { it } from 'vitest'
 import { expect as patient } from '../tools/desk.js'
-import { ours, Project } from '../tools/project.js'
 import { statusOf } from './bar.js'
 import { type Layout, layoutsApp } from './layouts.js'
-import { enterAs as giveName, makePlainApp } from './plain-app.js'
+import { enterAs as giveName } from './plain-app.js'
+import { serveApp } from './served-app.js'
 
 const expect = patient.configure({ timeout: 60_000 })
-
-let app: Project
-let browser: Browser
-let url: string
-
-beforeAll(async () => {
-  app = new Project()
-  await makePlainApp(app)
-  app.write('src/main.tsx', layoutsApp)
+const app = serveApp((project) => {
   const head = '<meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>Plans</title>'
-  app.write('index.html', `<!doctype html><html lang="en">${head}<script type="module" src="/src/main.tsx"></script>`)
-  await app.run(ours('vite'), 'build')
-  const port = String(await freePort())
-  url = await app.start(ours('vite'), ['preview', '--host', '127.0.0.1', '--port', port], `http://127.0.0.1:${port}/`)
-  browser = await chromium.launch({ executablePath: testChromium(), args: [...chromiumArgs] })
+  project.write('src/main.tsx', layoutsApp)
+  project.write(
+    'index.html',
+    `<!doctype html><html lang="en">${head}<script type="module" src="/src/main.tsx"></script>`,
+  )
 })
-
-afterAll(async () => {
-  await browser?.close()
-  await app?.remove()
-})
-
-async function newPhone(): Promise<BrowserContext> {
-  const context = await browser.newContext({ viewport: { width: 390, height: 700 }, hasTouch: true })
-  const errors: string[] = []
-  context.setDefaultTimeout(60_000)
-  context.on('weberror', (error) => errors.push(String(error.error())))
-  onTestFinished(async () => {
-    await context.close()
-    expect(errors).toEqual([])
-  })
-  return context
-}
+const newPhone = () => app.newBrowser({ viewport: { width: 390, height: 700 }, hasTouch: true })
 
 async function visit(query: string, phone?: BrowserContext): Promise<Page> {
   const page = await (phone ?? (await newPhone())).newPage()
-  await page.goto(new URL(query, url).href)
+  await page.goto(new URL(query, app.url).href)
   return page
 }
 
@@ -232,4 +205,61 @@ it.each(['plain', 'dark'])('shows people and a conflict, in which axe finds noth
   await button(ann, 'Use the unsaved value').click()
   await expect(statusOf(ann)).toHaveText('Saved')
   await expect(button(ann, 'Show')).toBeHidden()
+})
+
+it("asks once about a card's move that has collided, and tells why an offline move was refused", async () => {
+  const phone = await newPhone()
+  const first = await visit('', phone)
+  await enterAs(first, 'Ann')
+  await first.evaluate("room.store.set('todo', ['milk'])")
+  await first.evaluate("globalThis.game = seat(); game.dispatch('')")
+  await expect(statusOf(first)).toHaveText('Saved')
+  const link = first.url()
+  await phone.setOffline(true)
+  await first.evaluate("room.store.transact({ then: [{ set: 'todo', value: [] }, { set: 'done', value: ['milk'] }] })")
+  await first.evaluate("void game.dispatch('Ann').catch(() => {})")
+  await expect(statusOf(first)).toContainText('An action waits')
+  await first.close()
+
+  const ben = await visit(link)
+  await enterAs(ben, 'Ben')
+  await ben.evaluate("room.store.set('todo', ['milk', 'tea'])")
+  await ben.evaluate("seat().dispatch('Ben')")
+  await expect(statusOf(ben)).toHaveText('Saved')
+  await phone.setOffline(false)
+  const ann = await visit(link, phone)
+  await expect(ann.locator('[data-comity-bar] h3')).toHaveCount(2)
+  await button(ann, 'Use the unsaved value').click()
+  const board = "Promise.all(['todo', 'done'].map(async (key) => (await room.store.get(key))?.value))"
+  await expect.poll(() => ben.evaluate(board)).toEqual([[], ['milk']])
+  await expect(button(ann, 'Use the unsaved value')).toBeHidden()
+  await ann.evaluate('void (globalThis.game = seat())')
+  await expect
+    .poll(() => ann.evaluate('game.dropped'))
+    .toMatchObject([{ reason: 'refused', message: 'Ben has the seat' }])
+})
+
+it('imports the names of a backup into a new room, and asks before it removes the old one', async () => {
+  const ben = await visit('')
+  await enterAs(ben, 'Ben')
+  const [link, user] = [ben.url(), await ben.evaluate('room.user')]
+  const ann = await visit(link)
+  await enterAs(ann, 'Ann')
+  const backup = await ann.evaluate('room.export().then((bytes) => [...bytes])')
+  await expect(statusOf(ann)).toHaveText('Saved')
+  for (const name of ['Menu', 'New room']) await button(ann, name).click()
+  await expect(button(ann, 'I have a link')).toBeVisible()
+  await enterAs(ann, 'Ann')
+  await ann.evaluate(`room.import(Uint8Array.from(${JSON.stringify(backup)}))`)
+  const again = await visit(ann.url())
+  await button(again, 'I am Ben').click()
+  await expect.poll(() => again.evaluate('globalThis.room?.user')).toBe(user)
+
+  await ann.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+  for (const name of ['Menu', 'Remove', 'Copy the link']) await button(ann, name).click()
+  await expect(ann.getByRole('alert')).toContainText(/only its link opens it again.*The link is copied/)
+  expect(await ann.evaluate('navigator.clipboard.readText()')).toBe(link)
+  await expect(ann.getByRole('listitem')).toHaveCount(2)
+  await button(ann, 'Remove anyway').click()
+  await expect(ann.getByRole('listitem')).toHaveCount(1)
 })

@@ -47,10 +47,15 @@ export type Layout = keyof typeof layouts
 /** The app draws itself before the room opens. */
 export const layoutsApp = `
 import { colorOf, openRoom } from 'comity/app'
+import { replicate } from 'comity/reducer'
 const query = new URLSearchParams(location.search)
 const [style, body] = ${JSON.stringify(layouts)}[query.get('layout') ?? 'plain']
 document.head.appendChild(document.createElement('style')).textContent = 'body { font-family: system-ui, sans-serif }' + style
 document.body.innerHTML = body
 const room = await openRoom('plans', { askName: true, bar: query.get('bar') ?? true })
-Object.assign(globalThis, { room, colorOf })
+function reduce(holder, name) {
+  if (holder && name) throw new Error(holder + ' has the seat')
+  return name
+}
+Object.assign(globalThis, { room, colorOf, seat: () => replicate(room, 'seat', { initial: '', reduce }) })
 `

@@ -1,52 +1,22 @@
 /** A link leads to its room beside React Router and Vue Router, in Chromium with the installed package and `comity serve`. */
-import { join } from 'node:path'
-import { type Browser, type BrowserContext, chromium, type Page } from '@playwright/test'
-import { afterAll, beforeAll, it, onTestFinished } from 'vitest'
-import { chromiumArgs } from '../../scripts/chromium.js'
-import { freePort } from '../../scripts/port.js'
-import { testChromium } from '../chromium.js'
+import type { BrowserContext, Page } from '@playwright/test'
+import { it } from 'vitest'
 import { everyNth } from '../thorough.js'
 import { expect as patient } from '../tools/desk.js'
-import { ours, Project } from '../tools/project.js'
 import { statusOf } from './bar.js'
-import { enterAs, makePlainApp } from './plain-app.js'
+import { enterAs } from './plain-app.js'
 import { type Router, routers, writeRouterApps } from './router-apps.js'
+import { serveApp } from './served-app.js'
 
 const expect = patient.configure({ timeout: 60_000 })
+const app = serveApp(writeRouterApps)
 
-let app: Project
-let browser: Browser
-let url: string
-
-beforeAll(async () => {
-  app = new Project()
-  await makePlainApp(app)
-  writeRouterApps(app)
-  await app.run(ours('vite'), 'build')
-  const port = String(await freePort())
-  const serve = ['serve', 'dist', '--http', '--host', '127.0.0.1', '--port', port, '--mailbox', '.mailbox/serve']
-  url = await app.start(join(app.folder, 'node_modules/comity/dist/command/bin.js'), serve, `http://127.0.0.1:${port}/`)
-  browser = await chromium.launch({ executablePath: testChromium(), args: [...chromiumArgs] })
-})
-
-afterAll(async () => {
-  await browser?.close()
-  await app?.remove()
-})
-
-/** A browser with a storage of its own, which gets that app. Its pages may have no uncaught error. */
+/** A browser that gets that app. */
 async function newBrowser(variant: `${Router} ${'note' | 'boards'}`, hasNavigation = true): Promise<BrowserContext> {
-  const context = await browser.newContext()
+  const context = await app.newBrowser()
   await context.addInitScript(
     `globalThis.variant = '${variant}'; if (${!hasNavigation}) globalThis.navigation = undefined`,
   )
-  const errors: string[] = []
-  context.setDefaultTimeout(60_000)
-  context.on('weberror', (error) => errors.push(String(error.error())))
-  onTestFinished(async () => {
-    await context.close()
-    expect(errors).toEqual([])
-  })
   return context
 }
 
@@ -97,7 +67,7 @@ const withAndWithout = [
 
 it.each(withAndWithout)('one room beside %s, %s the Navigation API', async (router, api) => {
   const open = async (address: string) => visit(await newBrowser(`${router} note`, api === 'with'), address)
-  const ann = await open(url)
+  const ann = await open(app.url)
   await write(ann, 'Rome')
   const rome = await inviteOf(ann)
   const loads = countLoads(ann)
@@ -124,7 +94,7 @@ it.each(withAndWithout)('one room beside %s, %s the Navigation API', async (rout
 
   // A router's link has a click before it.
   await ann.getByRole('heading').click()
-  await ann.evaluate(`void goTo('${oslo.replace(url, '/').replace('/#/', '/')}')`)
+  await ann.evaluate(`void goTo('${oslo.replace(app.url, '/').replace('/#/', '/')}')`)
   await expect(note(ann)).toHaveValue('Oslo')
   await ann.evaluate('history.back()')
   await isAt(ann, 'About')
@@ -135,7 +105,7 @@ it.each(withAndWithout)('one room beside %s, %s the Navigation API', async (rout
 })
 
 it.each(['with', 'without'])('`#new` makes one room under Vue Router, %s the Navigation API', async (api) => {
-  const ann = await visit(await newBrowser('vue history note', api === 'with'), `${url}#new`)
+  const ann = await visit(await newBrowser('vue history note', api === 'with'), `${app.url}#new`)
   await write(ann, 'Rome')
   const [link, loads] = [await inviteOf(ann), countLoads(ann)]
   await expect(ann).toHaveURL(link)
@@ -155,15 +125,15 @@ it.each(['with', 'without'])('`#new` makes one room under Vue Router, %s the Nav
 })
 
 it("an installed app says that its room is new, and takes a broken link of 0.14.0 under Vue's hash router", async () => {
-  const ann = await visit(await newBrowser('vue hash note'), url)
+  const ann = await visit(await newBrowser('vue hash note'), app.url)
   await write(ann, 'Rome')
   await expect(button(ann, 'I have a link')).toBeHidden()
-  const old = `${url}#invite=${secretIn(ann.url())}`
+  const old = `${app.url}#invite=${secretIn(ann.url())}`
   const inSafari = await visit(await newBrowser('vue hash note'), old)
   await expect(note(inSafari)).toHaveValue('Rome')
   await isAt(inSafari, 'Home')
 
-  const installed = await visit(await newBrowser('vue hash note'), url)
+  const installed = await visit(await newBrowser('vue hash note'), app.url)
   await isSaved(installed)
   await expect(installed.getByText('This is a new room.')).toBeVisible()
   await press(installed, 'I have a link')
@@ -180,7 +150,7 @@ async function addCard(page: Page, text: string): Promise<void> {
 
 it.each(routers)('several boards with %s', async (router) => {
   const phone = await newBrowser(`${router} boards`)
-  const ann = await visit(phone, url)
+  const ann = await visit(phone, app.url)
   await isAt(ann, 'Your boards')
   const loads = countLoads(ann)
   await press(ann, 'New board')
