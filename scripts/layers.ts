@@ -173,7 +173,7 @@ export const layers: readonly Layer[] = [
   {
     name: 'app',
     files: ['app/**'],
-    may: [...clientForEntries, 'mailbox/index.ts', 'versions/index.ts', 'versions/keep.ts', 'shared/**'],
+    may: [...clientForEntries, 'mailbox/index.ts', 'versions/index.ts', 'versions/keep.ts', 'shared/**', ...constants],
     mayTypes: [],
     packages: [],
   },

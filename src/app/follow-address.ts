@@ -1,4 +1,4 @@
-/** Keeps the page's address and its room together, whatever a router does. It wraps no method of `history`. */
+/** Keeps the page's address and its room together while a router changes that address. The page wraps no method of `history`. */
 import { isBare, isRoute, isTakenForRoute, lacksInvite, linkTo, secretInAnchor } from './links.js'
 import { cleanSecret, isSecretOf } from './rooms.js'
 

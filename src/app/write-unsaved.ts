@@ -1,15 +1,10 @@
 /** Writes the unsaved values of a conflict, unless the room has changed or a page is editing one of their keys. */
 import type { Compare, Operation } from '../client/store/transaction.js'
 import type { Unmerged } from '../client/unmerged.js'
+import { lockNamesMax } from '../machine/lock/limits.js'
+import { transactionBytesMax, transactionOpsMax } from '../machine/store/limits.js'
 import { encodeValue, type Value } from '../shared/value.js'
 import type { AnyRoom } from './opened.js'
-
-/** The most names of one `requestAll`, which is its limit. */
-const locksAtOnce = 64
-/** The most writes of one transaction, which is its limit. */
-const writesAtOnce = 128
-/** The most bytes of one transaction's values and keys, which is its limit. */
-const bytesAtOnce = 256 * 1024
 
 /** An unsaved write, and the current value that the person has seen beside it. */
 export interface Choice {
@@ -33,8 +28,8 @@ export async function writeUnsaved(room: AnyRoom, choices: readonly Choice[]): P
 /** The locks keep an edit from beginning on a value that is about to be replaced. */
 function holding(room: AnyRoom, names: readonly string[], work: () => Promise<Outcome>): Promise<Outcome> {
   if (names.length === 0) return work()
-  return room.locks.requestAll(names.slice(0, locksAtOnce), { ifAvailable: true }, (locks) =>
-    locks ? holding(room, names.slice(locksAtOnce), work) : { editor: '' },
+  return room.locks.requestAll(names.slice(0, lockNamesMax), { ifAvailable: true }, (locks) =>
+    locks ? holding(room, names.slice(lockNamesMax), work) : { editor: '' },
   )
 }
 
@@ -42,11 +37,11 @@ function holding(room: AnyRoom, names: readonly string[], work: () => Promise<Ou
 async function write(room: AnyRoom, choices: readonly Choice[]): Promise<Outcome> {
   const [compare, then]: [Compare[], Operation[]] = [[], []]
   let bytes = 0
-  for (const { write: unsaved, current } of choices.slice(0, writesAtOnce)) {
+  for (const { write: unsaved, current } of choices.slice(0, transactionOpsMax)) {
     const { kind, key, value } = unsaved
     bytes +=
       4 * key.length + encodeValue(value ?? null, 'value').length + encodeValue(current?.value ?? null, 'value').length
-    if (bytes > bytesAtOnce && then.length > 0) break
+    if (bytes > transactionBytesMax && then.length > 0) break
     compare.push(current ? { key, value: current.value } : { key, exists: false })
     then.push(kind === 'key' ? { set: key, value } : { delete: key })
   }

@@ -1,6 +1,6 @@
 /** Builds the bar's elements. Text is only ever set as text. */
 
-export type Child = Node | string | false | undefined
+type Child = Node | string | false | undefined
 
 export function element<K extends keyof HTMLElementTagNameMap>(
   tag: K,

@@ -107,7 +107,7 @@ export class Placement {
   /** The style of the first corner that hides no control of the app. The pill stays in its corner while that is free. */
   #cornerAt(edge: 'top' | 'bottom'): string {
     const { host, row } = this.#parts
-    const { clientWidth, clientHeight } = this.#probe.ownerDocument.documentElement
+    const { clientWidth, clientHeight } = document.documentElement
     const { offsetWidth: width, offsetHeight: height } = row
     const sides =
       getComputedStyle(row).direction === 'rtl' ? (['left', 'right'] as const) : (['right', 'left'] as const)

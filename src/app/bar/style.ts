@@ -95,7 +95,6 @@ label { gap: 2px }
 dialog { inset: 0; width: 24em; margin: auto; padding: 16px }
 ul { padding: 0 }
 li { padding-block: 6px }
-.person > .face { flex: none }
 .person > :nth-child(2) { flex: 1 }
 li .line > button { border-color: #8884 }
 .known { padding-top: 4px }
