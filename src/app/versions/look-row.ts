@@ -1,0 +1,87 @@
+/** The bar of a tab that looks at a version: which version it is, "Restore for everyone", and "Close". */
+import { whenAborted } from '../../client/aborted.js'
+import type { Lent } from '../bar/bar.js'
+import { button, element, live } from '../bar/dom.js'
+import { type Context, explain } from './context.js'
+import { closeLook, type Look } from './look-tab.js'
+import { Restorer } from './restorer.js'
+
+export class LookRow {
+  readonly #context: Context
+  readonly #lent: Lent
+  readonly #look: Look
+  /** The version's time in words. */
+  readonly #time: string
+  readonly #restorer: Restorer
+  /** The row's second line. */
+  readonly #note = element('p')
+  /** Opens the question, or tells of the last restore. */
+  readonly #restore: HTMLButtonElement
+  readonly #retry: HTMLButtonElement
+
+  constructor(context: Context, lent: Lent, look: Look, key: string) {
+    const { words } = context
+    this.#context = context
+    this.#lent = lent
+    this.#look = look
+    this.#time = words.time(new Date(look.at))
+    this.#restorer = new Restorer(context, () => this.#openPanel())
+    this.#restore = lent.panel.toggle(words.confirm, 'restore', () => this.#panelParts())
+    this.#restore.classList.add('main')
+    this.#retry = button(words.retry, () => {})
+    this.#restore.hidden = this.#retry.hidden = true
+    // A closed tab would cut the restore off.
+    const close = button(words.close, () => (this.#restorer.isRestoring ? this.#openPanel() : closeLook(key, look)))
+    const facts = live('div', 'status', 'facts long')
+    facts.setAttribute('part', 'status')
+    facts.append(element('p', 'status bad warning', words.looking(this.#time)), this.#note)
+    lent.facts.replaceWith(facts)
+    lent.menu.before(this.#retry, this.#restore, close)
+  }
+
+  /** Resolves as `open` does. After a failure it waits for "Try again", since the app must get neither the real room nor an empty one. */
+  async load<T>(open: () => Promise<T>, signal: AbortSignal): Promise<T> {
+    const { words } = this.#context
+    for (;;) {
+      this.#note.textContent = words.loading
+      try {
+        const result = await open()
+        this.#note.textContent = words.notKept
+        this.#restore.hidden = false
+        return result
+      } catch (error) {
+        signal.throwIfAborted()
+        this.#note.textContent = explain(this.#context, error)
+        await this.#offerRetry(signal)
+      }
+    }
+  }
+
+  #offerRetry(signal: AbortSignal): Promise<void> {
+    this.#retry.hidden = false
+    return new Promise((resolve, reject) => {
+      const stop = whenAborted(signal, () => reject(signal.reason))
+      this.#retry.onclick = () => {
+        this.#retry.hidden = true
+        stop()
+        resolve()
+      }
+    })
+  }
+
+  #openPanel(): void {
+    this.#lent.panel.open(this.#restore, () => this.#panelParts())
+    Object.assign(this.#restorer.outcome, { tabIndex: -1 }).focus()
+  }
+
+  #panelParts(): HTMLElement[] {
+    const [restorer, { panel, facts }] = [this.#restorer, this.#lent]
+    restorer.dropOldOutcome()
+    // The real room's status says why a restore waits.
+    if (restorer.isRestoring) return [restorer.outcome, facts]
+    if (restorer.outcome.hasChildNodes()) return [restorer.outcome]
+    const question = element('div')
+    void restorer.ask(question, this.#look.id, this.#time, () => [panel.close(), this.#restore.focus()])
+    return [question]
+  }
+}
