@@ -16,9 +16,12 @@ export type MailboxReason = 'unreachable' | 'no-mailbox' | 'denied' | 'too-large
 export class MailboxError extends ComityError {
   override readonly name = 'MailboxError'
   readonly reason: MailboxReason
+  /** The server's name for its refusal. At a limit it is the name of that limit, such as `bytes` for a full server. */
+  readonly refusal?: string | undefined
 
-  constructor(reason: MailboxReason, message: string, options: { cause?: unknown } = {}) {
+  constructor(reason: MailboxReason, message: string, options: { cause?: unknown; refusal?: string | undefined } = {}) {
     super('signaling', message, options)
     this.reason = reason
+    this.refusal = options.refusal
   }
 }

@@ -61,7 +61,8 @@ export async function post(
       throw strangerError(name, response.status)
     const answer = await readAnswer(response, onBytes, onProgress)
     if (response.ok) return answer
-    throw new MailboxError(reasonOf(answer.head, response.status), `${name} refuses: ${answer.head.message}`)
+    const { message, refused: refusal } = answer.head
+    throw new MailboxError(reasonOf(answer.head, response.status), `${name} refuses: ${message}`, { refusal })
   } catch (cause) {
     const what = stop.signal.aborted ? 'does not answer in time' : 'cannot be reached, or its server has no mailboxes'
     abort()

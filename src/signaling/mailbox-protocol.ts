@@ -25,8 +25,20 @@ export type MailboxCall =
       readonly replaces: readonly string[]
     }
 
+/** Asks whether `token` is the room's pass. With `next` it replaces the pass, and with `next: null` it deletes the room. */
+export type PassCall = { readonly type: 'pass'; readonly next?: string | null | undefined }
+
+/**
+ * - `unsupported`: the server has no passes, or the room is an open one.
+ * - `none`: the room has no pass, so each token is admitted.
+ * - `fits`: the token is the room's pass, or the request has made its change.
+ * - `replaced`: the room has another pass.
+ * - `deleted`: a member has deleted the room.
+ */
+export type PassState = 'unsupported' | 'none' | 'fits' | 'replaced' | 'deleted'
+
 /** `room` is the room's name at signaling: the address of a private room, or the name of an open one. */
-export type RequestHead = MailboxCall & { readonly room: string; readonly token?: string | undefined }
+export type RequestHead = (MailboxCall | PassCall) & { readonly room: string; readonly token?: string | undefined }
 
 /** The HTTP status of each refusal. A refusal at a limit has the name of that limit. */
 export const mailboxRefusals = {
@@ -56,6 +68,8 @@ export interface AnswerHead {
   readonly copyBytes?: number
   /** Of `get`: the length of the copy that follows. Absent if the box has no such copy. */
   readonly bytes?: number
+  /** Of `pass`. */
+  readonly pass?: PassState
   readonly refused?: RefusalName
   readonly message?: string
 }

@@ -11,8 +11,11 @@ const headBytesMax = 16 * 1024
 
 const matching = (pattern: RegExp): s.Shape<string> => s.where((text) => typeof text === 'string' && pattern.test(text))
 const id = matching(/^[0-9a-f]{64}$/)
-const common = { room: roomSchema, token: s.optional(s.text(tokenLengthMax)), box: matching(/^[0-9a-f]{32}$/) }
+const hex32 = matching(/^[0-9a-f]{32}$/)
+const client = { room: roomSchema, token: s.optional(s.text(tokenLengthMax)) }
+const common = { ...client, box: hex32 }
 const headSchema = s.variant('type', {
+  pass: { ...client, next: s.optional(s.nullable(hex32)) },
   list: common,
   get: { ...common, id },
   put: { ...common, id, bytes: s.integer(1), replaces: s.list(id, replacesMax) },

@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto'
 import { join, resolve } from 'node:path'
 import { type Disk, isDiskFull, nodeDisk } from './disk.js'
-import { type BoxStore, prefixLength, unusedLine } from './store.js'
+import { type BoxStore, passBoxOf, passPrefix, prefixLength, unusedLine } from './store.js'
 import { Turns } from './turns.js'
 import { Usage } from './usage.js'
 
@@ -31,6 +31,8 @@ const isTemporary = (name: string): boolean => /^[0-9a-f-]{36}\.tmp$/.test(name)
 
 export interface DirectoryOptions {
   readonly unusedMs: number
+  /** In a server with passes: the copy that marks a deleted room. A sweep deletes the boxes that such a room has left. */
+  readonly deletedId?: string | undefined
   /** Gets a line for the operator when a sweep fails or deletes a box. */
   readonly onProblem: (line: string) => void
   readonly disk?: Disk
@@ -142,6 +144,8 @@ export class DirectoryStore implements BoxStore {
     for (const box of await this.#allBoxes())
       if (box.startsWith(prefix)) await this.#turns.run(box, () => this.#erase(box))
     await this.#disk.flushFolder(this.#path)
+    // The file of usage names those boxes. The caller does not wait for a sweep, which also reports a failing disk.
+    if (!this.#isClosed) this.#turns.run(sweeps, () => this.#usage.save()).catch(() => {})
   }
 
   /** Counts the bytes anew, and deletes unused boxes and what crashes have left. Never rejects. */
@@ -155,11 +159,18 @@ export class DirectoryStore implements BoxStore {
     const boxes = await this.#allBoxes().catch(note)
     for (const box of boxes ?? []) {
       if (this.#isClosed) return
-      await this.#turns.run(box, () => this.#sweepBox(box)).catch(note)
+      const passBox = passBoxOf(box.slice(0, prefixLength))
+      const isDeleted = boxes?.has(passBox) && (await this.#marksDeletion(passBox).catch(note))
+      await this.#turns.run(box, () => (isDeleted ? this.#erase(box) : this.#sweepBox(box))).catch(note)
     }
     if (boxes) this.#usage.keepOnly(boxes)
     await this.#usage.save().catch(note)
     if (errors.length > 0) this.#options.onProblem(`the directory of mailboxes could not be swept: ${errors[0]}`)
+  }
+
+  async #marksDeletion(passBox: string): Promise<boolean> {
+    const { deletedId } = this.#options
+    return deletedId !== undefined && (await this.sizes(passBox)).has(deletedId)
   }
 
   async #write(box: string, file: string, bytes: Uint8Array): Promise<void> {
@@ -189,7 +200,7 @@ export class DirectoryStore implements BoxStore {
     const folder = join(this.#path, box)
     const { unusedMs, onProblem } = this.#options
     const stats = await this.#disk.stat(folder).catch(unlessMissing)
-    if (stats && this.#usage.unusedMs(box, stats.mtimeMs) > unusedMs) {
+    if (stats && !box.startsWith(passPrefix) && this.#usage.unusedMs(box, stats.mtimeMs) > unusedMs) {
       await this.#erase(box)
       return onProblem(unusedLine(box, unusedMs))
     }

@@ -5,6 +5,8 @@ import {
   mailboxContentType,
   mailboxQuery,
   mailboxRefusals,
+  type PassCall,
+  type PassState,
   type RefusalName,
   type RequestHead,
   tooLargeMessage,
@@ -12,10 +14,12 @@ import {
 import type { AuthorizeRequest } from '../public.js'
 import { Body, type Read } from './body.js'
 import type { Limits } from './limits.js'
+import { Passes, type PassHost } from './passes.js'
 import { Quotas } from './quotas.js'
 import { MailboxRefusal } from './refusal.js'
 import { type BoxStore, type DayStore, prefixOf, type Sha256 } from './store.js'
 import { type Transfer, Transfers } from './transfers.js'
+import { Turns } from './turns.js'
 
 /** An upload that took longer is admitted again, ms. It is half of `removeUser`'s wait, so no upload outlasts that. */
 const admittedForMs = 2_000
@@ -30,6 +34,8 @@ export interface MailboxHandlerOptions {
   readonly sha256: Sha256
   /** Resolves with null if the client may use the room's boxes, or with the sentence that refuses it. May reject. */
   readonly admit: (request: AuthorizeRequest, room: string) => Promise<string | null>
+  /** With it, private rooms can have passes. Only for a server that is alone with its store. */
+  readonly passHost?: PassHost | undefined
   /** Gets a line for the operator when the store fails or is full. */
   readonly onProblem: (line: string) => void
 }
@@ -65,6 +71,10 @@ export class MailboxHandler {
     RefusalName,
     number
   >
+  /** Undefined without `passHost`. */
+  readonly passes: Passes | undefined
+  /** By room. No change of a pass comes between the check of an upload and its write. */
+  readonly #turns = new Turns()
   readonly #options: MailboxHandlerOptions
   readonly #transfers: Transfers
   readonly #quotas: Quotas
@@ -74,6 +84,7 @@ export class MailboxHandler {
     this.#options = options
     this.#transfers = new Transfers(options.limits)
     this.#quotas = new Quotas(options.store, options.limits, options.days)
+    this.passes = options.passHost && new Passes(options.store, this.#quotas, options.sha256, options.passHost)
   }
 
   /** Never rejects. A `put` is answered after the store has it. */
@@ -98,22 +109,46 @@ export class MailboxHandler {
       throw new MailboxRefusal('origin', `the server lets in no pages of ${request.foreignOrigin}`)
     if (request.method !== 'POST') throw new MailboxRefusal('malformed', 'expected the method POST')
     const head = await body.head()
+    if (head.type === 'pass') {
+      await body.copy(0)
+      return { pass: await this.#answerPass(request.address, head) }
+    }
     const admittedAt = performance.now()
     await this.#admit(request, head)
     const box = prefixOf(head.room, sha256) + head.box
     if (head.type !== 'put') {
       await body.copy(0)
+      await this.#checkPass(head)
       if (head.type === 'get') return this.#get(box, head.id, transfer)
       return { ids: await store.list(box), copyBytes: limits.copyBytes }
     }
+    await this.#checkPass(head)
     if (head.bytes > limits.copyBytes)
       throw new MailboxRefusal('copyBytes', tooLargeMessage(head.bytes, limits.copyBytes))
     await transfer.reserve(head.bytes)
     const bytes = await body.copy(head.bytes)
     if (sha256(bytes) !== head.id) throw new MailboxRefusal('damaged', "expected the copy's SHA-256 as its id")
     if (performance.now() - admittedAt > admittedForMs) await this.#admit(request, head)
-    const ids = await this.#quotas.put(request.address, { box, id: head.id, bytes, replaces: head.replaces })
+    const ids = await this.#turns.run(head.room, async () => {
+      await this.#checkPass(head)
+      return this.#quotas.put(request.address, { box, id: head.id, bytes, replaces: head.replaces })
+    })
     return ids ? { ids } : {}
+  }
+
+  /** No state is a refusal, since a browser writes each refusal to its console, and pages ask at each visit. */
+  async #answerPass(address: string, { room, token, next }: RequestHead & PassCall): Promise<PassState> {
+    const { passes } = this
+    if (!passes) return 'unsupported'
+    // A question waits for a change under way too, so that a page whose answer was lost learns the outcome.
+    return this.#turns.run(room, () =>
+      next === undefined ? passes.stateOf(room, token) : passes.change(address, room, token, next),
+    )
+  }
+
+  async #checkPass({ room, token }: RequestHead): Promise<void> {
+    const refusal = await this.passes?.refusalOf(room, token)
+    if (refusal) throw new MailboxRefusal('unauthorized', refusal)
   }
 
   /** A damaged copy is served as it is. The page then reports and replaces it. */

@@ -8,6 +8,7 @@ import { answerOf, MailboxHandler, type MailboxHandlerOptions, type MailboxReque
 import { completeMailboxLimits } from './limits.js'
 import { readerOf, sendAnswer } from './node-http.js'
 import type { MailboxOptions } from './options.js'
+import { deletedIdOf, type Passes, type PassHost } from './passes.js'
 import { SharedStore } from './shared-store.js'
 import { prefixOf, type Sha256 } from './store.js'
 
@@ -25,15 +26,24 @@ export class Mailboxes {
   /** The sockets with a request under way. */
   readonly #sockets = new Set<Socket>()
 
-  /** `options` have passed `checkMailboxOptions`. Throws TypeError or RangeError for a bad limit. */
-  constructor(options: MailboxOptions, admit: MailboxHandlerOptions['admit']) {
+  /**
+   * `options` have passed `checkMailboxOptions`. With `sendAway` and a directory, rooms can have passes.
+   * Throws TypeError or RangeError for a bad limit.
+   */
+  constructor(options: MailboxOptions, admit: MailboxHandlerOptions['admit'], sendAway?: PassHost['sendAway']) {
+    const deletedId = sendAway && deletedIdOf(sha256)
     const limits = completeMailboxLimits(options.limits)
     const store = options.storage
       ? new SharedStore(options.storage, limits.stalledMs)
-      : new DirectoryStore(options.directory, { unusedMs: limits.unusedMs, onProblem })
+      : new DirectoryStore(options.directory, { unusedMs: limits.unusedMs, deletedId, onProblem })
     this.#directory = store instanceof DirectoryStore ? store : null
-    this.#handler = new MailboxHandler({ store, limits, sha256, admit, onProblem })
+    const passHost = sendAway && { sendAway, erase: (prefix: string) => this.#directory?.delete(prefix) }
+    this.#handler = new MailboxHandler({ store, limits, sha256, admit, passHost, onProblem })
     this.#pieceMs = downloadPatience * limits.stalledMs
+  }
+
+  get passes(): Passes | undefined {
+    return this.#handler.passes
   }
 
   /** Rejects with Node's own error if the directory cannot be made or written, unless the disk is only full. */

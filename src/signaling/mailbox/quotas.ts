@@ -1,7 +1,7 @@
 /** Stores a copy if its box, its room, its server and its network address have room for it. */
 import { dayMs, type Limits } from './limits.js'
 import { MailboxRefusal, overLimit } from './refusal.js'
-import { type BoxStore, type Day, type DayStore, prefixLength } from './store.js'
+import { type BoxStore, type Day, type DayStore, passPrefix, prefixLength } from './store.js'
 import { Turns } from './turns.js'
 
 /** The network addresses whose day is remembered: about 5 MB. The one whose day began first is forgotten. */
@@ -47,7 +47,8 @@ export class Quotas {
     const replaced = [...sizes].filter(([one]) => one === id || replaces.includes(one))
     const growth = Math.max(0, bytes.length - replaced.reduce((sum, [, size]) => sum + size, 0))
     const boxes = sizes.size === 0 ? 1 : 0
-    const roomBoxes = boxes > 0 ? ((await this.#store.countBoxes?.(box.slice(0, prefixLength))) ?? 0) : 0
+    const isNewInRoom = boxes > 0 && !box.startsWith(passPrefix)
+    const roomBoxes = isNewInRoom ? ((await this.#store.countBoxes?.(box.slice(0, prefixLength))) ?? 0) : 0
     const spareBytes = growth > 0 ? await this.#store.spareBytes?.() : undefined
     const day = this.#dayOf(address)
     if (roomBoxes >= limits.roomBoxes)

@@ -4,7 +4,7 @@ import type { MailboxStorage } from '../../shared/mailbox.js'
  * Where a server keeps its boxes. A box's name has 64 hex digits here: `prefixOf` its room, and then the page's box.
  * `list` has the order of arrival (X5). `put` overwrites a copy of the same id, which may be damaged, and leaves it its
  * place. A `list` during a `put` shows the old copies, the new one, or both.
- * The store itself deletes the boxes that have had no `list` or `put` for the limit `unusedMs`.
+ * The store itself deletes the boxes that have had no `list` or `put` for the limit `unusedMs`, except those of passes.
  */
 export interface BoxStore extends MailboxStorage {
   /** The bytes of all copies. */
@@ -40,6 +40,14 @@ export type Sha256 = (data: Uint8Array | string) => string
 export function prefixOf(room: string, sha256: Sha256): string {
   // Unlike UTF-8, JSON keeps two names apart that differ in a lone surrogate.
   return sha256(JSON.stringify(room)).slice(0, prefixLength)
+}
+
+/** The prefix of the boxes that hold the passes of rooms. No room has it, since no name has such a hash. */
+export const passPrefix: string = '0'.repeat(prefixLength)
+
+/** The box with the pass of the room that has this `prefixOf`, or with the mark of its deletion. It never expires. */
+export function passBoxOf(prefix: string): string {
+  return passPrefix + prefix
 }
 
 /** The operator's line for a box that a store has deleted by itself. */

@@ -32,6 +32,7 @@ import { admitToMailbox } from './mailbox-access.js'
 import { warnOfOddPaths } from './odd-paths.js'
 import { allowOrigins, nameOrigin } from './origins.js'
 import { PendingSockets } from './pending-sockets.js'
+import { checkRevocable } from './revocable.js'
 import type { ServedRoom, WithRoomOptions } from './served-room.js'
 import { closeTimeoutMs, SignalingService } from './service.js'
 import { isFromThisMachine, type Site } from './site.js'
@@ -118,6 +119,11 @@ export interface SignalingServerOptions {
    * `origins`, `authorize` and removals apply. The listeners of your own `server` do not get these requests.
    */
   mailbox?: MailboxOptions
+  /**
+   * True lets each member of a private room replace its link, or delete it for everyone. Needs `mailbox.directory`, and
+   * excludes `authorize`, `keep` and `redis`. Default: false, and the server ignores the passes that it has stored.
+   */
+  revocable?: boolean
 }
 
 /** What `removeUser` resolves with. */
@@ -223,6 +229,7 @@ export async function startServer(given: SignalingServerOptions, site: Site | nu
       'keep: expected no redis, since each process would keep the same rooms: run comity keep instead',
     )
   }
+  checkRevocable(options, options.mailbox?.directory !== undefined)
   if (options.mailbox !== undefined) checkMailboxOptions(options.mailbox, options.redis !== undefined)
   warnOfOddPaths({
     'the directory of mailboxes': options.mailbox?.directory,
@@ -312,7 +319,11 @@ class WebSocketSignalingServer implements SignalingServer {
     const offer = new IceOffer(options.iceServers ?? [], options.turnSecret, this.#limits.turnCredentialMs)
     this.#mailboxes =
       options.mailbox &&
-      new Mailboxes(options.mailbox, (request, room) => admitToMailbox(this.#service, options.authorize, request, room))
+      new Mailboxes(
+        options.mailbox,
+        (request, room) => admitToMailbox(this.#service, options.authorize, request, room),
+        options.revocable ? (room, fits) => this.#service.sendAway(room, fits) : undefined,
+      )
     this.#limitsSockets = !server && !site
     this.#port = port
     this.#host = options.host
@@ -341,6 +352,7 @@ class WebSocketSignalingServer implements SignalingServer {
       backend: this.#redis ?? memory,
       authorize: options.authorize,
       userOf: options.userOf,
+      passes: this.#mailboxes?.passes,
       relays: relay,
       ice: () => {
         const servers = offer.issue()

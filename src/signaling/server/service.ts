@@ -3,6 +3,7 @@
  * (`backend.ts`). The service knows neither HTTP nor the disk.
  */
 import { deletedMessage, isKeeperId } from '../../shared/keeper.js'
+import { mayHavePass, type Passes } from '../mailbox/passes.js'
 import type { Packet } from '../packet.js'
 import {
   closeCodes,
@@ -51,6 +52,8 @@ export interface ServiceOptions {
   readonly backend: RoomBackend<Member>
   readonly authorize: Authorize | undefined
   readonly userOf?: UserOf | undefined
+  /** Of a server with `revocable`, which has no `authorize`. */
+  readonly passes?: Pick<Passes, 'refusalOf'> | undefined
   readonly relays: boolean
   /** The STUN and TURN servers for one client, or null if there are none. */
   readonly ice: () => Ice | null
@@ -63,11 +66,12 @@ export class SignalingService implements ConnectionListener {
   readonly users: Users | null
   readonly #limits: SignalingLimits
   readonly #authorize: Authorize | undefined
+  readonly #hasPasses: boolean
   readonly #backend: RoomBackend<Member>
   readonly #sockets = new Set<Socket>()
   readonly #addresses = new Map<string, AddressUsage>()
-  /** The room that each connection counts as for its address. */
-  readonly #rooms = new Map<Connection, Pick<Enter, 'room' | 'admission'>>()
+  /** The room that each connection counts as for its address. Only a server with passes keeps the token. */
+  readonly #rooms = new Map<Connection, Pick<Enter, 'room' | 'admission'> & { token: string }>()
   readonly #refused = new Map<RefusalReason, number>()
   readonly #outages = new Outages((browser, ms) => this.#backend.awaitBrowser(browser, ms))
   readonly #pingTimer: NodeJS.Timeout
@@ -90,11 +94,14 @@ export class SignalingService implements ConnectionListener {
   #onDrained = () => {}
 
   constructor(options: ServiceOptions) {
-    const { limits, backend, userOf } = options
+    const { limits, backend, userOf, passes } = options
     const roomOfGuests = (address: string) => this.keeper?.roomOfGuests(address)
     this.users = userOf ? new Users({ userOf, backend, roomOfGuests }) : null
     this.#limits = limits
-    this.#authorize = options.authorize
+    this.#authorize = passes
+      ? async ({ token }, room) => (await passes.refusalOf(room, token)) === null
+      : options.authorize
+    this.#hasPasses = passes !== undefined
     this.#quotas = options.relays ? new RelayQuotas(limits) : null
     this.#ice = options.ice
     this.#backend = backend
@@ -195,7 +202,8 @@ export class SignalingService implements ConnectionListener {
     this.#refused.set(reason, (this.#refused.get(reason) ?? 0) + 1)
   }
 
-  enter(connection: Connection, message: Enter): void {
+  enter(connection: Connection, sent: Enter): void {
+    const message = this.#hasPasses ? withGuestsApart(sent) : sent
     if (!this.#usageOf(connection.handshake.address).enter(message.room)) {
       const { roomsPerAddress } = this.#limits
       // The page's other rooms may be ones that its address is in already.
@@ -203,7 +211,8 @@ export class SignalingService implements ConnectionListener {
       connection.refuse('address-full', `the network address of this page has all of its ${roomsPerAddress} rooms`)
       return
     }
-    this.#rooms.set(connection, { room: message.room, admission: message.admission === true })
+    const token = (this.#hasPasses && message.token) || ''
+    this.#rooms.set(connection, { room: message.room, admission: message.admission === true, token })
     // Before `authorize`, which may no longer know the room. A returning page has to learn that its copy can go.
     if (this.#isDeletedFor(connection, message.room)) {
       this.#share(connection, message)
@@ -224,6 +233,12 @@ export class SignalingService implements ConnectionListener {
   refuseDeleted(): void {
     for (const [connection, entry] of [...this.#rooms])
       if (this.#isDeletedFor(connection, entry.room)) refuseAsDeleted(connection, entry)
+  }
+
+  /** Refuses the clients of a room whose token `fits` rejects, also those whose pass is still being checked. */
+  sendAway(room: string, fits: (token: string) => boolean): void {
+    for (const [connection, entry] of [...this.#rooms])
+      if (entry.room === room && !fits(entry.token)) refuseAsUnauthorized(connection, refusedTokenMessage)
   }
 
   /** The keeper closes its own connections. */
@@ -479,6 +494,15 @@ export class SignalingService implements ConnectionListener {
     for (const connection of connections.splice(0, size)) if (this.#sockets.has(connection)) connection.ping()
     if (connections.length > 0) setTimeout(() => this.#pingInBatches(connections, size), pingPauseMs).unref()
   }
+}
+
+/**
+ * Guests and their members meet under a name that can have no pass. So a guest who sets a pass for their address keeps
+ * no page out, and a page that poses as a guest at a room's address meets none of that room's members.
+ */
+function withGuestsApart(message: Enter): Enter {
+  const { room, browserId } = message
+  return meetsGuests(browserId) && mayHavePass(room) ? { ...message, room: `guests at ${room}` } : message
 }
 
 /** A browser sends an origin with each handshake, and no page can prevent that. A keeper sends none. */
