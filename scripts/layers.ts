@@ -173,7 +173,15 @@ export const layers: readonly Layer[] = [
   {
     name: 'app',
     files: ['app/**'],
-    may: [...clientForEntries, 'mailbox/index.ts', 'versions/index.ts', 'versions/keep.ts', 'shared/**', ...constants],
+    may: [
+      ...clientForEntries,
+      'mailbox/index.ts',
+      'mailbox/pass.ts',
+      'versions/index.ts',
+      'versions/keep.ts',
+      'shared/**',
+      ...constants,
+    ],
     mayTypes: [],
     packages: [],
   },

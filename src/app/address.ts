@@ -1,7 +1,18 @@
 /** Which room the page's address, or an app's invite, stands for. */
 import { RoomAuthError } from '../client/errors.js'
 import { isBare, isTakenForRoute, lacksInvite, linkTo, loadDecoded, secretInAnchor } from './links.js'
-import { allRooms, cleanSecret, findRoom, isSecretOf, type KnownRoom, listAsLatest, makeRoom } from './rooms.js'
+import { inviteOf, withPassOf } from './passes.js'
+import {
+  allRooms,
+  cleanSecret,
+  findRoom,
+  isSecretOf,
+  type KnownRoom,
+  listAsLatest,
+  makeRoom,
+  remember,
+  tabKeyOf,
+} from './rooms.js'
 import { keepText, readText } from './texts.js'
 
 /** Chooses the room, lists it as the latest, and writes its link. Rejects with `RoomAuthError` if a link was cut off. */
@@ -9,7 +20,7 @@ export async function roomOfAddress(name: string): Promise<KnownRoom> {
   // This page is about to end, and must not make a room meanwhile.
   if (loadDecoded((anchor) => !isBare(anchor) && secretInAnchor(anchor) !== undefined)) return new Promise(() => {})
   const anchor = location.hash.slice(1)
-  const tabKey = `comity:room/${name}`
+  const tabKey = tabKeyOf(name)
   const ofTab = readText('sessionStorage', tabKey)
   const linked = secretInAnchor(anchor)
   const isInvited = linked !== undefined && (await isSecretOf(name, linked))
@@ -19,9 +30,9 @@ export async function roomOfAddress(name: string): Promise<KnownRoom> {
   if (linked !== undefined && !isLink && !(ofTab && isBare(anchor)))
     throw new RoomAuthError('the invite link in the address is incomplete, or belongs to another app', 'secret')
 
-  let secret = isInvited ? cleanSecret(linked) : undefined
-  if (anchor !== 'new') secret ??= await latestRoom(name, ofTab)
-  const room = secret ? listAsLatest(name, secret) : await makeRoom(name)
+  let invite = isInvited ? linked : undefined
+  if (anchor !== 'new') invite ??= await latestRoom(name, ofTab)
+  const room = invite ? listInvite(name, invite) : await makeRoom(name)
   keepText('sessionStorage', tabKey, room.secret)
 
   // A router may have gone elsewhere meanwhile. An anchor with more than the invite is the app's too.
@@ -33,9 +44,22 @@ export async function roomOfAddress(name: string): Promise<KnownRoom> {
 }
 
 /** Lists the room of an app's invite as the latest. Rejects with `RoomAuthError` if that was cut off. */
-export async function roomOfInvite(name: string, secret: string): Promise<KnownRoom> {
-  if (await isSecretOf(name, secret)) return listAsLatest(name, secret)
+export async function roomOfInvite(name: string, invite: string): Promise<KnownRoom> {
+  if (await isSecretOf(name, cleanSecret(invite))) return listInvite(name, invite)
   throw new RoomAuthError('the invite is incomplete, or belongs to another app', 'secret')
+}
+
+function listInvite(name: string, invite: string): KnownRoom {
+  const room = withPassOf(listAsLatest(name, cleanSecret(invite)), invite)
+  if (room.passes) remember(name, room)
+  return room
+}
+
+/** A person may copy the address, so one that has the room's secret gets its present pass. A router is not told. */
+export function showPassInAddress(secret: string): void {
+  const invite = inviteOf(secret)
+  const hash = location.hash.replace(new RegExp(`${secret}(-[\\da-f]{32})?`, 'i'), invite)
+  if (invite !== secret && hash !== location.hash) history.replaceState(history.state, '', new URL(hash, location.href))
 }
 
 /** The secret of the tab's room, or else that of the browser's latest one. */

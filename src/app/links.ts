@@ -1,5 +1,6 @@
 /** The forms of an invite link. An anchor is what follows the `#`, which a browser sends to no server. */
-import { cleanSecret, isSecretOf } from './rooms.js'
+import { inviteOf } from './passes.js'
+import { isSecretOf } from './rooms.js'
 
 /** The most places of a pasted text that are checked for a secret. Each check derives keys, and a wrapped link has a few. */
 const placesMax = 500
@@ -33,13 +34,13 @@ export function lacksInvite(anchor: string): boolean {
   return anchor === '' || (isRoute(anchor) && secretInAnchor(anchor) === undefined)
 }
 
-/** The page's address with that secret. A hash router's route stays, with its query and its own anchor. */
+/** The page's address with that secret and its pass. A hash router's route stays, with its query and its own anchor. */
 export function linkTo(secret: string, { hash, href }: Pick<URL, 'hash' | 'href'> = location): string {
-  const anchor = hash.slice(1)
-  if (!isRoute(anchor)) return new URL(`#invite=${secret}`, href).href
+  const [anchor, invite] = [hash.slice(1), inviteOf(secret)]
+  if (!isRoute(anchor)) return new URL(`#invite=${invite}`, href).href
   const route = isTakenForRoute(anchor) ? '/' : anchor.replace(/([/?&#]|%\w\w)invite(=|%3D)[\da-f]{16}[^&#]*/gi, '')
   const [, path, query, inner] = /^([^?&#]*)[?&]?([^#]*)(.*)/.exec(route) ?? []
-  return new URL(`#${path}?${query && `${query}&`}invite=${secret}${inner}`, href).href
+  return new URL(`#${path}?${query && `${query}&`}invite=${invite}${inner}`, href).href
 }
 
 /** Some mail programs write `%23` for `#`. If `isLink` takes what follows, this loads the real link and returns true. */
@@ -51,14 +52,20 @@ export function loadDecoded(isLink: (anchor: string) => boolean): boolean {
   return true
 }
 
+/** That secret with the pass that follows it in the text. Undefined if there is none. */
+export function inviteIn(text: string, secret: string): string | undefined {
+  return new RegExp(`${secret}-[\\da-f]{32}`, 'i').exec(text)?.[0]
+}
+
 /**
- * The first secret of that name in any text. A message may have words around a link, wrap it in another link, or break
+ * The first secret of that name in any text, with its pass if it has one. A message may have words around a link, wrap it in another link, or break
  * it into quoted lines. A secret has a checksum, so each row of 40 hex digits can be tried.
  */
 export async function secretInText(name: string, text: string): Promise<string | undefined> {
   let places = 0
-  for (const [, digits = ''] of text.replace(/%(20|0[AD])|[^\da-z]/gi, '').matchAll(/(?=([\da-f]{40}))/gi)) {
-    if (await isSecretOf(name, digits)) return cleanSecret(digits)
+  const plain = text.replace(/%2D/gi, '-').replace(/%(20|0[AD])|[^\da-z-]/gi, '')
+  for (const [, digits = ''] of plain.replaceAll('-', '').matchAll(/(?=([\da-f]{40}))/gi)) {
+    if (await isSecretOf(name, digits)) return (inviteIn(plain, digits) ?? digits).toLowerCase()
     if (++places === placesMax) break
   }
   return undefined

@@ -5,10 +5,10 @@ import { checkRoomName } from '../client/options.js'
 import type { Room } from '../client/room.js'
 import type { DeclaredPresence, DeclaredState, Given } from '../shared/register.js'
 import type { Storable, Value } from '../shared/value.js'
-import { type Opened, openedOf } from './opened.js'
+import { checkOpened } from './opened.js'
 import { checkOptions, type Opening, type OpenRoomOptions } from './options.js'
 import { type Page, presentPage } from './page.js'
-import { findRoom, remember } from './rooms.js'
+import { cleanSecret, findRoom, remember } from './rooms.js'
 import { Visit } from './visit.js'
 
 /** The longest title in the list of rooms, code units: two lines on a phone. */
@@ -68,7 +68,12 @@ export async function openHandle<P, S>(name: string, opening: Opening): Promise<
     const room = await shared.page.join<P, S>(name, { ...opening.join, ...chosen })
     // The visit has a handle of its own. A logout awaits `leave()` and then calls `forget`, so that one has to go too.
     const leave = room.leave.bind(room)
-    room.leave = async () => void (await Promise.all([leave(), release()]))
+    const { handles } = shared.visit
+    handles.add(leave)
+    room.leave = async () => {
+      handles.delete(leave)
+      await Promise.all([leave(), release()])
+    }
     return room
   } catch (error) {
     // With `until: 'ready'` the app's own handle can fail later than the visit's.
@@ -82,12 +87,12 @@ export async function openHandle<P, S>(name: string, opening: Opening): Promise<
 
 function visitFor(name: string, opening: Opening): Shared {
   const page = presentPage()
-  const secret = opening.invited?.secret ?? opening.join.secret
+  const secret = opening.invited ? cleanSecret(opening.invited.invite) : opening.join.secret
   if (secret === undefined && typeof location === 'undefined')
     throw new TypeError('options.secret: expected one from createSecret(), since there is no page with an address')
   for (const shared of visits) {
     if (shared.page !== page) continue
-    if (shared.visit.hasFailed) void end(shared)
+    if (shared.visit.isOver) void end(shared)
     else if (shared.secret !== secret) continue
     else if (shared.visit.name === name) return shared
     else if (secret === undefined)
@@ -132,10 +137,4 @@ export function nameRoom<P, S>(room: Room<P, S>, title: string): void {
   const known = linkedSecret && findRoom(linkedSecret)
   const kept = title.trim().slice(0, titleMax)
   if (known && known.title !== kept) remember(room.name, { ...known, title: kept })
-}
-
-function checkOpened(room: unknown): Opened {
-  const opened = openedOf(room)
-  if (!opened) throw new TypeError('room: expected a room that openRoom() has resolved with, got one of join()')
-  return opened
 }

@@ -1,6 +1,8 @@
 /** What `openRoom` knows of a room, for the calls that get only the room. All handles of a page share their peer. */
 import { type EntryPeer, peerOf } from '../client/entry-peer.js'
 import type { Room } from '../client/room.js'
+import type { Door } from './door.js'
+import type { Removal } from './removal.js'
 import type { Words } from './words.js'
 
 /** A room with any types of state and presence. */
@@ -17,6 +19,10 @@ export interface Opened {
   readonly linkedSecret: string | undefined
   /** The link that lets another person in. */
   link(): string
+  /** Undefined if the room can have no pass. */
+  readonly door: Door | undefined
+  /** Leaves the room, and takes it off this browser. */
+  forget(how: Removal): Promise<void>
 }
 
 const opened = /* @__PURE__ */ new WeakMap<EntryPeer, Opened>()
@@ -28,4 +34,11 @@ export function noteOpened(room: AnyRoom, facts: Opened): void {
 /** Undefined for a room of `join` alone. Throws `TypeError` for anything but a room. */
 export function openedOf(room: unknown): Opened | undefined {
   return opened.get(peerOf(room))
+}
+
+/** Throws `TypeError` for anything but a result of `openRoom` or `rooms.open`. */
+export function checkOpened(room: unknown): Opened {
+  const facts = openedOf(room)
+  if (!facts) throw new TypeError('room: expected a room that openRoom() has resolved with, got one of join()')
+  return facts
 }

@@ -39,8 +39,8 @@ export interface OpenRoomOptions<P = DeclaredState> extends JoinOptions<P> {
 
 /** The checked options. */
 export interface Opening {
-  /** The room that `rooms.open` asks for. Its secret may be cut off. */
-  readonly invited?: Omit<Listing, 'present'> & { readonly secret: string }
+  /** The room that `rooms.open` asks for. Its invite may be cut off. */
+  readonly invited?: Pick<Listing, 'others' | 'linkTo'> & { readonly invite: string }
   readonly askName: boolean | AskName
   readonly bar: boolean | 'floating' | Element
   readonly words: Words

@@ -89,7 +89,7 @@ it('leaves a room whose change has collided, and says that it has to be opened',
   await press('Menu')
   await until(() => warnings().join() === 'Open this room to finish saving')
   expect(joined.map(({ status }) => status)).toEqual(['left'])
-  await press('Remove')
+  await press('Remove', { index: 1 })
   expect(texts('.notice').join()).toContain('only on this device')
 })
 
@@ -97,14 +97,14 @@ it('asks before it removes a saved room too, and offers its link', async () => {
   const { press, texts, warnings, until, done, secrets, setOnline, navigator } = await afterOfflineWork(1)
   await press('Menu')
   await until(() => warnings().length === 1)
-  await press('Remove')
+  await press('Remove', { index: 1 })
   expect(texts('.notice').join()).toMatch(/only on this device.*only its link/)
   setOnline(true)
   await until(() => warnings().length === 0)
   expect(texts('.notice').join()).not.toContain('only on this device')
   expect(await done(hasUnsentWork('trip', { secret: secrets[0] as string }))).toBe(false)
   await press('Keep')
-  await press('Remove')
+  await press('Remove', { index: 1 })
   expect([texts('.notice').join(), (await listRooms('trip')).length]).toEqual([
     expect.stringContaining('only its link'),
     2,

@@ -1,13 +1,14 @@
 /** The rooms of this browser that the page does not show. It opens those with unsent work until the server has that. */
 import { peerOf } from '../client/entry-peer.js'
-import { forget } from '../client/join.js'
 import { roomAddress } from '../client/secret.js'
 import { hasUnsentWork, observeSaving } from '../mailbox/index.js'
+import { Door } from './door.js'
 import type { AnyRoom } from './opened.js'
 import type { Opening } from './options.js'
-import { perPage, presentPage } from './page.js'
-import { forgetUser, readUser } from './person.js'
-import { findRoom, type KnownRoom, listRooms, tellOfList, unlist } from './rooms.js'
+import { perPage, presentPage, quietly } from './page.js'
+import { readUser } from './person.js'
+import { forgetAll, type Removal } from './removal.js'
+import { findRoom, type KnownRoom, listRooms, tellOfList } from './rooms.js'
 
 /** The most rooms that are open only to send their work. Each has a worker, so 200 at once would stall the device. */
 const openAtOnce = 3
@@ -101,17 +102,15 @@ export class OtherRooms {
   }
 
   /** Deletes this browser's copy of the room. Rejects as `forget` does, and then goes on sending. */
-  async remove(secret: string, how: { ifSaved: true } | { acceptDataLoss: true }): Promise<void> {
-    const [name, worker, wasWaiting] = [this.#name, this.#options?.worker, this.#turns.has(secret)]
+  async remove(secret: string, how: Removal): Promise<void> {
+    const [opening, wasWaiting] = [[...this.#users].at(-1), this.#turns.has(secret)]
     await this.#stop(secret)
-    await forget(name, { secret, ...how, ...(worker && { worker }) }).catch((error: unknown) => {
+    await forgetAll(this.#name, secret, how, opening).catch((error: unknown) => {
       if (wasWaiting) this.#turns.set(secret, firstTurn)
       this.#openNext()
       throw error
     })
-    unlist(secret)
     this.warnings.delete(secret)
-    forgetUser(await roomAddress(name, secret))
   }
 
   /** Null stands for a room whose work is all sent. */
@@ -172,11 +171,15 @@ export class OtherRooms {
     else this.warn(known.secret, outcome)
   }
 
-  async #join({ secret, isOwn }: KnownRoom): Promise<AnyRoom> {
+  async #join(known: KnownRoom): Promise<AnyRoom> {
+    const { secret, isOwn } = known
     const { signal: _ofCall, ...given } = this.#options ?? {}
-    const user = given.user ?? readUser(await roomAddress(this.#name, secret))
-    const quietly = { until: 'local', warnOfUnsaved: false, linger: 0, onWaiting() {} } as const
-    return this.#page.join(this.#name, { create: isOwn, ...given, secret, user, ...quietly })
+    const address = await roomAddress(this.#name, secret)
+    const door = Door.of(this.#name, known, address, given)
+    const chosen = { secret, user: given.user ?? readUser(address), ...door?.options }
+    const room = await this.#page.join(this.#name, { create: isOwn, ...given, ...chosen, ...quietly })
+    door?.guard(room)
+    return room
   }
 }
 

@@ -10,6 +10,14 @@ export function presentPage(): Page {
   return installed.at(-1) ?? ofBrowser
 }
 
+/** True for a page of `comity/testing`, which has no real server. */
+export function isTestPage(): boolean {
+  return presentPage() !== ofBrowser
+}
+
+/** The options of `join` for a room that no person looks at. */
+export const quietly = { until: 'local', warnOfUnsaved: false, linger: 0, onWaiting(): void {} } as const
+
 /** Returns a function that gives the present page its own result of `make`, always the same. */
 export function perPage<T>(make: () => T): () => T {
   const made = new WeakMap<Page, T>()

@@ -136,7 +136,7 @@ it('shows four people by their initials and colours, counts the others, and list
   const faces = [...(ann.bar()?.querySelectorAll<HTMLElement>('[part=person]') ?? [])]
   expect(faces.map(({ dataset }) => dataset['initials'])).toEqual(['A', 'BL', 'C', 'D'])
   await ann.press('+3')
-  expect(ann.texts('li')).toEqual(['Ann (you)', 'Ben Lee', 'Cat', 'Dan', 'Eve', 'Fay', 'أحمد', 'AbeAway'])
+  expect(ann.texts('li')).toEqual(['Ann (you)', 'Ben Lee', 'Cat', 'Dan', 'Eve', 'Fay', 'أحمد', 'AbeAwayRemove'])
   expect(ann.texts('li bdi')).toContain('أحمد')
   expect(new Set(Array.from({ length: 200 }, (_, i) => colorOf(`user ${i}`))).size).toBe(16)
   expect(() => colorOf(7 as never)).toThrow(/^user: /)

@@ -40,8 +40,14 @@ export function storeLastName(address: string, name: string): void {
   if (!readText('sessionStorage', keyOf(address))) keepText('localStorage', lastNameKey, name)
 }
 
-export function forgetUser(address: string): void {
-  for (const place of ['localStorage', 'sessionStorage'] as const) writeText(place, keyOf(address), null)
+/**
+ * With `isAsked` the browser gets a new user for that room, since its own id is still the last person's there. Without
+ * the question for a name, a person could not get her seat back from such a user.
+ */
+export function forgetUser(address: string, isAsked: boolean): void {
+  writeText('sessionStorage', keyOf(address), null)
+  writeText('localStorage', keyOf(address), isAsked ? crypto.randomUUID() : null)
+  if (isAsked) writeText('localStorage', lastNameKey, null)
 }
 
 /** Makes this tab a new user from its next load on. Returns a function that undoes it, or null if the storage has refused. */

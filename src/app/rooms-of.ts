@@ -4,10 +4,12 @@ import { type Loadable, LoadableValue } from '../client/observable.js'
 import { checkRoomName } from '../client/options.js'
 import type { Room } from '../client/room.js'
 import type { DeclaredPresence, DeclaredState } from '../shared/register.js'
+import { checkRemoval, type RemoveOptions } from './endings.js'
 import { loadDecoded, secretInAnchor } from './links.js'
 import { openHandle } from './open.js'
 import { checkOptions, type OpenRoomOptions } from './options.js'
 import { OtherRooms } from './other-rooms.js'
+import { inviteOf } from './passes.js'
 import { cleanSecret, type KnownRoom, listRooms, listWatchers, makeRoom } from './rooms.js'
 
 /** The options of `rooms.open`: those of `openRoom` without `secret`. They win over those of `roomsOf`. */
@@ -21,7 +23,7 @@ export interface RoomsOptions<P = DeclaredState> extends Omit<OpenInviteOptions<
 
 /** A room in this browser's list. */
 export interface ListedRoom {
-  /** Opens the room. Treat it as an opaque text that is safe in an address, and as the room's key. */
+  /** Opens the room, so keep it as secret as a key. It is an opaque text that is safe in an address, and changes with the link. */
   readonly invite: string
   /** What the option `link` returns for it. */
   readonly link: string
@@ -38,16 +40,16 @@ export interface Rooms<P = DeclaredState, S = DeclaredPresence> extends Loadable
   /** Lists a new room, also offline. Other people can enter once this browser has opened it with a connection. */
   create(): Promise<ListedRoom>
   /**
-   * As `openRoom`, for the room of that invite. It neither reads nor changes the address. It also takes an anchor with
+   * As `openRoom`, for the room of that invite. It does not choose by the address, and only keeps a link there up to date. It also takes an anchor with
    * its `#`, and that of a link of `openRoom`. If the room fails to open, its bar goes when `signal` aborts.
    */
   open(invite: string, options?: OpenInviteOptions<P>): Promise<Room<P, S>>
   /**
-   * Deletes this browser's copy of the room, and its row. The other members keep the room. Rejects with
+   * Deletes this browser's copy of the room, its row and the person's name. The other members keep the room. Rejects with
    * `UnsentWorkError` unless `acceptDataLoss` is true, with the code `conflict` while a page has the room open, and
    * otherwise as `forget` does.
    */
-  remove(invite: string, options?: { acceptDataLoss?: boolean | undefined }): Promise<void>
+  remove(invite: string, options?: RemoveOptions): Promise<void>
 }
 
 /**
@@ -69,11 +71,15 @@ export function roomsOf<P = DeclaredState, S = DeclaredPresence>(
   // On a server there is no bar to ask in, and no room opens.
   const others = OtherRooms.of(name, checkOptions({ ...common, bar: common['bar'] ?? true }))
   const hasPage = typeof document !== 'undefined'
-  const linkTo = (invite: string): string => (hasPage ? new URL(link(invite), document.baseURI).href : link(invite))
+  const linkTo = (secret: string): string => {
+    const href = link(inviteOf(secret))
+    return hasPage ? new URL(href, document.baseURI).href : href
+  }
   if (hasPage) loadDecoded((anchor) => isAnchorOf(link, anchor))
 
   const listed = ({ secret, title, openedAt }: KnownRoom): ListedRoom => {
-    return { invite: secret, link: link(secret), title, openedAt, hasUnsentWork: others.warnings.has(secret) }
+    const invite = inviteOf(secret)
+    return { invite, link: link(invite), title, openedAt, hasUnsentWork: others.warnings.has(secret) }
   }
   const list = observeList(name, listed)
   others.send().catch(console.warn)
@@ -84,13 +90,10 @@ export function roomsOf<P = DeclaredState, S = DeclaredPresence>(
       const own = Object.entries(checkMembers(more, 'options')).filter(([, value]) => value !== undefined)
       const opening = checkOptions({ ...common, ...Object.fromEntries(own) })
       if (opening.join.secret !== undefined) throw new TypeError('options.secret: expected none beside an invite')
-      return openHandle<P, S>(name, { ...opening, invited: { secret: secretOf(invite), others, linkTo } })
+      return openHandle<P, S>(name, { ...opening, invited: { invite: checkInvite(invite), others, linkTo } })
     },
     async remove(invite: string, more?: object) {
-      const { acceptDataLoss = false } = checkMembers(more, 'options')
-      if (typeof acceptDataLoss !== 'boolean')
-        throw new TypeError(`options.acceptDataLoss: expected a boolean, got ${typeOf(acceptDataLoss)}`)
-      await others.remove(secretOf(invite), acceptDataLoss ? { acceptDataLoss } : { ifSaved: true })
+      await others.remove(cleanSecret(checkInvite(invite)), checkRemoval(more))
     },
   })
 }
@@ -134,7 +137,7 @@ function checkLink(link: unknown): Link {
 }
 
 function isAnchorOf(link: Link, anchor: string): boolean {
-  const [invite] = /[\da-f]{40}/i.exec(anchor) ?? []
+  const [invite] = /[\da-f]{40}(-[\da-f]{32})?/i.exec(anchor) ?? []
   try {
     return invite !== undefined && anchor.startsWith(link(invite).replace(/^[^#]*#/, ''))
   } catch {
@@ -143,8 +146,8 @@ function isAnchorOf(link: Link, anchor: string): boolean {
   }
 }
 
-function secretOf(invite: unknown): string {
+function checkInvite(invite: unknown): string {
   if (typeof invite !== 'string') throw new TypeError(`invite: expected a string, got ${typeOf(invite)}`)
   const anchor = invite.replace(/^#/, '')
-  return cleanSecret(secretInAnchor(anchor) ?? anchor)
+  return secretInAnchor(anchor) ?? anchor
 }

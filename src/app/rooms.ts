@@ -16,6 +16,12 @@ export interface KnownRoom {
   readonly isOwn: boolean
   readonly openedAt: number
   readonly firstOpenedAt?: number
+  /** The passes of the room's links. The one in use comes first. */
+  readonly passes?: readonly string[]
+  /** The last pass that the server has called the room's. */
+  readonly fitted?: string
+  /** The pass that this browser has made, until the bar has shown that link. */
+  readonly made?: string
 }
 
 interface Row {
@@ -28,6 +34,9 @@ export const listWatchers: () => Set<() => void> = /* @__PURE__ */ perPage(() =>
 
 /** In `sessionStorage`: the secret of the room that this tab has made last, until that has work. */
 const newKey = 'comity:new'
+
+/** In `sessionStorage`: the secret of this tab's room of that name. */
+export const tabKeyOf = (name: string): string => `comity:room/${name}`
 
 export function tellOfList(): void {
   for (const tell of listWatchers()) tell()

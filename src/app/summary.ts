@@ -11,6 +11,8 @@ import { english, type Words } from './words.js'
 /** Why a page waits, or why its work is not saved. Each is also the key of its text in `Words`. */
 export type Cause =
   | 'failed'
+  | 'replaced'
+  | 'roomDeleted'
   | 'actionWaits'
   | 'offline'
   | 'noServer'
@@ -114,6 +116,8 @@ function causeOf(
   failure: Error | undefined,
 ): Cause | null {
   const isReady = room.status === 'ready'
+  const verdict = openedOf(room)?.door?.verdict
+  if (verdict) return verdict === 'deleted' ? 'roomDeleted' : verdict
   if (room.error) return 'failed'
   const isOffline = globalThis.navigator?.onLine === false
   // A waiting action would advise a person to go online, which she is.

@@ -17,6 +17,21 @@ type Later =
   | 'away'
   | 'later'
   | 'show'
+  | 'replaceLink'
+  | 'replaceQuestion'
+  | 'replaceNow'
+  | 'newLink'
+  | 'deleteRoom'
+  | 'deleteQuestion'
+  | 'deleteNow'
+  | 'replaced'
+  | 'askForLink'
+  | 'workWaits'
+  | 'oldLink'
+  | 'roomDeleted'
+  | 'copyStays'
+  | 'copyRoom'
+  | 'removePerson'
 
 /** The texts of the bar and of `observeSummary`. A text with a name, a number or an error in it is a function. */
 export type AppWords = Omit<Words, Later> & Partial<Pick<Words, Later>>
@@ -63,6 +78,8 @@ export const english = {
   unnamed: 'Anonymous',
   people: 'People',
   away: 'Away',
+  removePerson: (name: string): string =>
+    `This takes “${name}” off the list. The link goes on working for that person.`,
 
   invite: 'Invite',
   inviteLink: 'Invite link',
@@ -113,6 +130,23 @@ export const english = {
   keep: 'Keep',
   removeAnyway: 'Remove anyway',
   openInOtherTab: 'This room is open in another tab. Close that tab first.',
+
+  replaceLink: 'Replace the link',
+  replaceQuestion:
+    'The present link stops working for everyone. The room stays as it is, and you send the new link to the people who stay. The others keep what they have seen.',
+  replaceNow: 'Replace it',
+  newLink: 'This is the new link. Send it to the people who stay.',
+  deleteRoom: 'Delete for everyone',
+  deleteQuestion:
+    'The server deletes this room and its versions for good, and no link works any more. People keep what they have seen until they remove it.',
+  deleteNow: 'Delete it',
+  replaced: 'This link was replaced',
+  askForLink: 'Ask a person in the room for the new one.',
+  workWaits: 'Your work stays on this device until then.',
+  oldLink: 'That link no longer works. Ask for the newest one.',
+  roomDeleted: 'This room was deleted for everyone',
+  copyStays: 'This browser keeps its copy until you remove the room in the menu.',
+  copyRoom: 'Go on in a copy',
 
   collided: 'Two changes collided',
   setAside: (key: string): string => `A change of “${key}” was set aside, since the room changed meanwhile.`,

@@ -59,7 +59,8 @@ function classified({ code, message, details = {} }: Failure): ComityError {
       return new RoomLeftError(message)
     case 'room-auth':
       if (details['reason'] === 'removed') return new RemovedError(message)
-      if (details['reason'] === 'deleted') return new RemovedError(message, 'deleted')
+      if (details['reason'] === 'deleted' || details['reason'] === 'replaced')
+        return new RemovedError(message, details['reason'])
       return new RoomAuthError(message, details['reason'] === 'incarnation' ? 'identity' : 'token')
     case 'incompatible-peer':
       return new IncompatiblePeerError(message)

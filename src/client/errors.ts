@@ -54,8 +54,8 @@ export class RoomAuthError extends ComityError {
  */
 export class RemovedError extends ComityError {
   override readonly name = 'RemovedError'
-  /** `user` after the server's `removeUser`, and `deleted` after its `deleteRoom`. */
-  readonly reason: 'user' | 'deleted'
+  /** `user` after the server's `removeUser`, `deleted` after a `deleteRoom`, and `replaced` after a member's `replaceLink`. */
+  readonly reason: 'user' | 'deleted' | 'replaced'
 
   constructor(message: string, reason: RemovedError['reason'] = 'user') {
     super('room-auth', message)

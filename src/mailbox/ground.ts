@@ -18,21 +18,26 @@ export function groundOf(
   const disk = simulated?.cache ?? (platform.documentCopies ? browserCache(peer.localName) : noCache)
   const cache = joining.storage === 'memory' ? noCache : disk
   const url = typeof where === 'string' ? (simulated?.storage ?? where) : where
-  const first = joining.token
-  // A later `join` may bring another function.
-  const token = first && (() => (peer.joining.token ?? first)())
   const address = joining.keys?.address ?? joining.room
   let copyBytes = Number.POSITIVE_INFINITY
   const onLimit = (bytes: number): void => {
     copyBytes = bytes
   }
+  const ofServer = (url: string): MailboxStorage =>
+    httpStorage({
+      url,
+      address,
+      onProgress,
+      onLimit,
+      // A later `join` may bring another function, and a replaced link the first one.
+      get token() {
+        return peer.joining.token
+      },
+    })
   return {
     listsAtOnce: typeof where === 'string',
     copyBytes: () => copyBytes,
-    storage:
-      typeof url === 'string'
-        ? httpStorage({ url, address, token, onProgress, onLimit })
-        : guarded(url, connection.clock, url !== where),
+    storage: typeof url === 'string' ? ofServer(url) : guarded(url, connection.clock, url !== where),
     // After its end the room may have been deleted by `forget()`.
     cache: { read: cache.read, write: async (copies) => (connection.ended ? undefined : cache.write(copies)) },
     isOffline: simulated?.isOffline ?? (() => globalThis.navigator?.onLine === false),

@@ -27,7 +27,8 @@ export interface HttpStorageOptions {
  * page may be closing. `put` resolves with the box's list after it, or with undefined if the server sends none.
  * Throws TypeError for a bad URL.
  */
-export function httpStorage({ url, address, token, onProgress, onLimit }: HttpStorageOptions): MailboxStorage {
+export function httpStorage(options: HttpStorageOptions): MailboxStorage {
+  const { url, address, onProgress, onLimit } = options
   const target = targetOf(url)
   let lastToken: string | undefined
   let renewal: Promise<string> | undefined
@@ -36,6 +37,7 @@ export function httpStorage({ url, address, token, onProgress, onLimit }: HttpSt
 
   async function ask(call: MailboxCall, copy?: Uint8Array): Promise<Answer> {
     const send = (): Promise<Answer> => post(target, { ...call, room: address, token: lastToken }, copy, onProgress)
+    const { token } = options
     if (!token) return send()
     const tried = lastToken
     let denial: unknown

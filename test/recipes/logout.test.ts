@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto'
 import { expect, it, vi } from 'vitest'
 import { Doc } from 'yjs'
-import { observeSaving } from '../../src/mailbox/index.js'
+import { forgetRoom, openRoom } from '../../src/app/index.js'
+import { mailbox, observeSaving } from '../../src/mailbox/index.js'
 import { planTrip, TestStorage } from '../../src/mailbox/test-trip.js'
 import { doublesOf } from '../../src/testing/doubles.js'
 import { ComityProvider } from '../../src/yjs/index.js'
@@ -10,9 +11,13 @@ import { blockOf, evaluate } from './harness.js'
 /** Ann is in a room with a mailbox, and answers the logout's question with `answer`. */
 async function annAtWork(storage: TestStorage | string, answer: boolean) {
   const trip = await planTrip(storage)
-  const ann = await trip.enter('ann')
+  const page = trip.network.page('ann')
+  page.install()
+  const room = await trip.done(openRoom('trip', { secret: trip.secret, mailbox: mailbox(storage), until: 'ready' }))
+  const ann = { page, room }
+  await trip.until(() => observeSaving(room).current.state === 'saved')
   const confirm = vi.fn(() => answer)
-  const given = { room: ann.room, secret: trip.secret, forget: ann.page.forget, observeSaving, confirm }
+  const given = { room, forgetRoom, confirm }
   const logOut = await evaluate<() => Promise<void>>(blockOf('docs/guide/backups.md', 'logOut'), given, 'logOut')
   const isUnsent = () => trip.done(ann.page.hasUnsentWork('trip', { secret: trip.secret }))
   return { ...trip, ann, confirm, isUnsent, logOut: () => trip.done(logOut()) }
@@ -21,7 +26,6 @@ async function annAtWork(storage: TestStorage | string, answer: boolean) {
 it('logs out only after 1 MB has gone over a slow line', async () => {
   const storage = new TestStorage()
   const { ann, confirm, logOut, network, enter, until } = await annAtWork(storage, true)
-  await ann.saved()
   storage.before = (call) =>
     call === 'put' &&
     storage.bytes.up < 1_000_000 &&
@@ -39,9 +43,9 @@ it('logs out only after 1 MB has gone over a slow line', async () => {
 })
 
 it.each([false, true])('asks a person who is offline, and deletes her work only if she agrees: %s', async (agrees) => {
-  const { ann, confirm, logOut, network, isUnsent, visit } = await annAtWork('/signal', agrees)
+  const { ann, confirm, logOut, network, isUnsent, visit, done } = await annAtWork('/signal', agrees)
   network.goOffline('ann')
-  await ann.set('city', 'Porto')
+  await done(ann.room.store.set('city', 'Porto'))
   await logOut()
   expect([confirm.mock.calls.length, await isUnsent()]).toEqual([1, !agrees])
   network.goOnline('ann')

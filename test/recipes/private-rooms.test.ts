@@ -82,4 +82,7 @@ it("revoked tickets end the guests of the leaver's open tab, and admit no furthe
   await expect(soon(network.page().visit(ticket))).rejects.toMatchObject({ name: 'TicketError' })
 })
 
-itRunsEveryBlock(manual, { inviteLink: 'it needs an address: test/package/first-samples.test.ts runs it' })
+itRunsEveryBlock(manual, {
+  inviteLink: 'it needs an address: test/package/first-samples.test.ts runs it',
+  deleteRoom: 'it needs a server with passes: test/package/door.test.ts runs it',
+})

@@ -1,14 +1,12 @@
 /** The tabs of a browser are one person. This makes one of them another, so that a developer can play both sides. */
 import type { AnyRoom } from '../opened.js'
 import { becomeAnotherInTab } from '../person.js'
+import { otherTabsOf } from '../removal.js'
 import type { Words } from '../words.js'
 import { button, element, fill, isOnThisComputer, live } from './dom.js'
 
 function isInOtherTab(room: AnyRoom): boolean {
-  const own = room.members.current.find(({ self }) => self)
-  // The log of a closed tab may run in this page's worker, over a link in memory.
-  const tabs = room.members.current.filter(({ self, connected, link }) => !self && connected && link !== 'memory')
-  return tabs.some(({ browserId, user }) => browserId === own?.browserId && user === room.user)
+  return otherTabsOf(room).some(({ user }) => user === room.user)
 }
 
 /** Changes this tab if the person stays in another one, and else opens a new tab. Returns why that has failed, or ''. */

@@ -2,7 +2,7 @@
 import { colorOf } from '../color.js'
 import type { People } from '../people.js'
 import type { Words } from '../words.js'
-import { element, withName } from './dom.js'
+import { button, element, withName } from './dom.js'
 
 /** The most initials in the row. With the count of the others they fit a phone beside "Invite". */
 const facesMax = 4
@@ -31,10 +31,19 @@ export function facesOf(people: People, self: string): HTMLElement[] {
   return here.length > facesMax ? [...faces, element('span', 'face more', `+${here.length - facesMax}`)] : faces
 }
 
-export function peopleRows(words: Words, people: People, self: string): HTMLElement[] {
+/** `ask` is called for "Remove" beside an absent person. */
+export function peopleRows(
+  words: Words,
+  people: People,
+  self: string,
+  ask: (user: string, name: string) => void,
+): HTMLElement[] {
   return sorted(people, self).map(([user, { name, isHere }]) => {
     const label = element('p', '', ...withName(user === self ? words.you(name) : name, name))
-    return element('li', 'line person', faceOf(user, name), label, !isHere && element('p', 'quiet', words.away))
+    const removing = button(words.remove, () => ask(user, name))
+    removing.setAttribute('aria-description', name)
+    const ofAbsent = isHere ? [] : [element('p', 'quiet', words.away), removing]
+    return element('li', 'line person', faceOf(user, name), label, ...ofAbsent)
   })
 }
 

@@ -10,13 +10,14 @@ export function go(link: string): void {
   else location.href = link
 }
 
-export function pasteForm(name: string, words: Words, linkTo: (secret: string) => string): HTMLElement {
+/** `take` gets the invite in the pasted text. It may resolve with a text that says why that did not work. */
+export function pasteForm(name: string, words: Words, take: (invite: string) => unknown): HTMLElement {
   const input = Object.assign(element('input'), { required: true, inputMode: 'url', autocapitalize: 'off' })
   const form = field(words.pasteLink, input, element('button', '', words.open))
   const problem = live('p', 'alert', 'warning')
   async function open(): Promise<unknown> {
-    const secret = await secretInText(name, input.value)
-    return secret ? go(linkTo(secret)) : words.incompleteLink
+    const invite = await secretInText(name, input.value)
+    return invite ? take(invite) : words.incompleteLink
   }
   form.onsubmit = (event) => {
     event.preventDefault()

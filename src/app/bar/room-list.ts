@@ -2,7 +2,7 @@
 import { ComityError } from '../../client/errors.js'
 import { UnsentWorkError } from '../../client/unsent-work-error.js'
 import type { Listing } from '../listing.js'
-import type { OtherRooms } from '../other-rooms.js'
+import type { Removal } from '../removal.js'
 import { type KnownRoom, listRooms, makeRoom, outlastsPage } from '../rooms.js'
 import type { Words } from '../words.js'
 import { button, element, fill, live } from './dom.js'
@@ -16,34 +16,39 @@ export function roomList(name: string, words: Words, listing: Listing, reloads: 
   const list = element('ul')
   const warners = new Map<string, () => void>()
   others.onwarning = (secret) => warners.get(secret)?.()
+  /** The page goes on as it would without a link: in the browser's latest room, or else in a new one. */
+  async function removePresent(how: Removal): Promise<void> {
+    await listing.forget(how)
+    if (reloads) location.reload()
+    else location.replace(linkTo(((await listRooms(name))[0] ?? (await makeRoom(name))).secret))
+  }
   listRooms(name)
     .then((rooms) => {
       for (const room of rooms) {
-        const { row, warn } =
-          room.secret === present() ? presentRow(words, room) : otherRow(words, others, room, linkTo(room.secret))
+        const { row, warn } = rowOf(words, listing, room, room.secret === present() ? removePresent : undefined)
         list.append(row)
         warners.set(room.secret, warn)
       }
       return others.check()
     })
     .catch(console.warn)
-  async function openNew(): Promise<void> {
-    const { secret } = await makeRoom(name)
-    // Without its row, the next page would not know that this browser may found the room.
-    go(reloads && !outlastsPage(secret) ? new URL('#new', location.href).href : linkTo(secret))
-  }
   const problem = live('p', 'alert', 'warning')
+  const openNew = (): Promise<void> => goToNewRoom(name, listing, reloads)
   // The second half of a double click would make a second room.
   const making: HTMLElement = element(
     'div',
     'items',
     button(words.newRoom, ({ detail: clicks }) => clicks < 2 && attempt(words, making, problem, openNew)),
   )
+  const form = pasteForm(name, words, (invite) => go(linkTo(invite)))
   // The list comes last, since it loads later and can be long.
-  return [
-    element('div', 'stack', making, problem, pasteForm(name, words, linkTo)),
-    element('div', 'stack', element('h2', '', words.rooms), list),
-  ]
+  return [element('div', 'stack', making, problem, form), element('div', 'stack', element('h2', '', words.rooms), list)]
+}
+
+export async function goToNewRoom(name: string, { linkTo }: Listing, reloads: boolean): Promise<void> {
+  const { secret } = await makeRoom(name)
+  // Without its row, the next page would not know that this browser may found the room.
+  go(reloads && !outlastsPage(secret) ? new URL('#new', location.href).href : linkTo(secret))
 }
 
 interface Row {
@@ -52,34 +57,23 @@ interface Row {
   readonly warn: () => void
 }
 
-function titleOf(words: Words, room: KnownRoom): string {
-  return room.title || words.untitled(new Date(room.firstOpenedAt ?? room.openedAt))
-}
-
-function presentRow(words: Words, room: KnownRoom): Row {
-  const about = element(
-    'div',
-    '',
-    element('b', '', element('bdi', '', titleOf(words, room))),
-    element('p', 'quiet', words.thisRoom),
-  )
-  return { row: element('li', '', about), warn() {} }
-}
-
-function otherRow(words: Words, others: OtherRooms, room: KnownRoom, href: string): Row {
+/** Only the room that the page shows has `removePresent`. */
+function rowOf(
+  words: Words,
+  { others, linkTo }: Listing,
+  room: KnownRoom,
+  removePresent?: (how: Removal) => Promise<void>,
+): Row {
   const { secret } = room
-  const link = element('a', '', element('bdi', '', titleOf(words, room)))
-  link.href = href
-  link.onclick = (event) => {
-    if (event.ctrlKey || event.metaKey || event.shiftKey) return
-    event.preventDefault()
-    go(href)
-  }
+  const href = linkTo(secret)
+  const title = element('bdi', '', room.title || words.untitled(new Date(room.firstOpenedAt ?? room.openedAt)))
   const [warning, question] = [element('p', 'warning'), element('div')]
-  const about = element('div', '', link, element('p', 'quiet', words.lastOpened(new Date(room.openedAt))), warning)
+  const about = removePresent
+    ? element('div', '', element('b', '', title), element('p', 'quiet', words.thisRoom))
+    : element('div', '', linkOf(title, href), element('p', 'quiet', words.lastOpened(new Date(room.openedAt))), warning)
   // The second half of a double click would ask about the room that moves up.
   const removing = button(words.remove, ({ detail: clicks }) => clicks < 2 && ask(others.warnings.has(secret)))
-  removing.setAttribute('aria-description', link.textContent ?? '')
+  removing.setAttribute('aria-description', title.textContent ?? '')
   const row = element('li', '', element('div', 'line', about, removing), question)
 
   /** This browser may have the only key of the room, so a saved room gets a question too. */
@@ -95,9 +89,9 @@ function otherRow(words: Words, others: OtherRooms, room: KnownRoom, href: strin
     row.scrollIntoView?.({ block: 'nearest' })
   }
 
-  async function remove(how: Parameters<OtherRooms['remove']>[1]): Promise<unknown> {
+  async function remove(how: Removal): Promise<unknown> {
     try {
-      await others.remove(secret, how)
+      await (removePresent?.(how) ?? others.remove(secret, how))
       fill(row)
       return row.remove()
     } catch (error) {
@@ -115,4 +109,14 @@ function otherRow(words: Words, others: OtherRooms, room: KnownRoom, href: strin
   }
   warn()
   return { row, warn }
+}
+
+function linkOf(title: HTMLElement, href: string): HTMLElement {
+  const link = Object.assign(element('a', '', title), { href })
+  link.onclick = (event) => {
+    if (event.ctrlKey || event.metaKey || event.shiftKey) return
+    event.preventDefault()
+    go(href)
+  }
+  return link
 }

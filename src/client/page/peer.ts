@@ -336,6 +336,11 @@ export class PagePeer implements SharedRoom {
     this.#startDebugLog()
   }
 
+  /** For a room whose link was replaced: a direct link may lead to a page that is to stay out. */
+  cutLinks(isCut: boolean): void {
+    this.#life?.links?.cut(isCut)
+  }
+
   /** Takes the options `debug` and `warnOfUnsaved` of a further handle. */
   addOptions({ debug, warnOfUnsaved }: Joining): void {
     if (debug) this.updateOptions({ ...this.#joining, debug })

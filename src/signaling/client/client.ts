@@ -31,7 +31,7 @@ export interface SignalingClientOptions extends Partial<ChannelPlatform> {
   /** The peer's life (F2). A lower one replaces a higher one only if it goes on dialing. */
   incarnation?: number
   /** Called at each dial. */
-  token?: () => string | Promise<string>
+  token?: (() => string | Promise<string>) | undefined
   /** Without it, the servers relay nothing to or from this peer. */
   relay?: RelayListener
   /** True if the page's previous client has ended `isWithoutServers`. Then a founding does not wait for them again. */

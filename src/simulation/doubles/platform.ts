@@ -167,6 +167,8 @@ export class SimPlatform implements PagePlatform {
       updateOptions: () => {},
       refuses: async () => false,
       beginAgain: () => {},
+      // The simulated server has no passes.
+      cut: () => {},
       // Simulated pages send no signals, so a peer without a link never answers.
       reasonAgainstFork: async () => null,
       kick: () => {},

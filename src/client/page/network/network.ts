@@ -97,6 +97,7 @@ export class PageNetwork {
   readonly #unlisten: () => void
   #members: readonly MemberRecord[] = []
   #topologyTimer: ReturnType<typeof setTimeout> | null = null
+  #isCut = false
   #isSignalingUp = false
 
   constructor(
@@ -211,6 +212,13 @@ export class PageNetwork {
   /** Uses the token and the ICE servers of a later `join` from the next connection on. */
   updateOptions(joining: Joining): void {
     this.#joining = joining
+    this.beginAgain()
+  }
+
+  /** While this is true, the page has no WebRTC link. It ends those that it had. */
+  cut(isCut: boolean): void {
+    this.#isCut = isCut
+    this.#updateConnections()
   }
 
   /** The page has joined again with this peer, so failures of signaling are reported again. */
@@ -350,7 +358,8 @@ export class PageNetwork {
   #createSignaling(Transports: NetworkExtras['Transports'], Admission: NetworkExtras['Admission']): SignalingClient {
     const admission = Admission && new Admission(this.#mesh, this.#connection)
     const { createSocket } = this.#platform
-    const { urls, transports, room, keys, token } = this.#joining
+    const { urls, transports, room, keys } = this.#joining
+    const presentToken = () => this.#joining.token ?? undefined
     const { peerId, browserId, incarnation } = this.#claimed
     const page = {
       mesh: this.#mesh,
@@ -367,7 +376,9 @@ export class PageNetwork {
       peerId,
       browserId,
       incarnation: incarnation.counter,
-      ...(token && { token: () => (this.#joining.token ?? token)() }),
+      get token() {
+        return presentToken()
+      },
       ...(this.#joining.serverRelay && { relay: this.#serverRelay }),
       hasWaited: withoutServers.delete(this.#connection),
       createSocket: admission ? (url) => admission.guard(createSocket(url)) : createSocket,
@@ -486,7 +497,7 @@ export class PageNetwork {
     this.#topologyTimer = againIn === null ? null : setTimeout(() => this.#updateConnections(), againIn)
     this.#wanted = peers.filter(({ isPassive }) => !isPassive).map(({ peerId }) => peerId)
     this.#serverRelay.want(this.#wanted)
-    this.#mesh.setPeers(peers)
+    this.#mesh.setPeers(this.#isCut ? [] : peers)
     this.#unreached.update()
     this.#unreached.reached(this.#linked.filter((peerId) => this.#isHeard(peerId)))
   }

@@ -1,0 +1,51 @@
+/** What the bar shows of a room's door: the menu's two entries, and why a link no longer works. */
+import type { Door, Verdict } from '../door.js'
+import type { Words } from '../words.js'
+import { button, element, fill } from './dom.js'
+import { notice, type Question } from './notice.js'
+
+/** Empty, and so hidden, until the server has said that it has passes. */
+export function doorEntries(words: Words, door: Door): HTMLElement {
+  const [box, question] = [element('div', 'items'), element('div')]
+  const entry = (label: string, text: string, yes: string, act: () => Promise<void>): HTMLElement =>
+    button(label, () => {
+      const choices = [[words.cancel, () => fill(question)] as const, [yes, () => act().catch(explain)] as const]
+      fill(question, notice(words, { text, choices }))
+      question.scrollIntoView?.({ block: 'nearest' })
+    })
+  const explain = (error: Error): string =>
+    Reflect.get(error, 'reason') === 'unreachable' ? words.noServer : words.error(error)
+  door.isOffered().then(
+    (isOffered) =>
+      isOffered &&
+      box.append(
+        entry(words.replaceLink, words.replaceQuestion, words.replaceNow, () => door.replace()),
+        entry(words.deleteRoom, words.deleteQuestion, words.deleteNow, () => door.delete()),
+        question,
+      ),
+    // The status line says that the server does not answer.
+    () => {},
+  )
+  return box
+}
+
+/** What a person can do in a room whose link no longer works. */
+export interface WaysOn {
+  /** Takes the new link. */
+  readonly form: HTMLElement
+  /** Undefined in a browser that has never had the room. */
+  readonly copy: (() => Promise<unknown>) | undefined
+  newRoom(): Promise<unknown>
+}
+
+export function shutQuestion(words: Words, verdict: Verdict, { form, copy, newRoom }: WaysOn): Question {
+  const isReplaced = verdict === 'replaced'
+  const sentences = isReplaced ? [words.replaced, words.askForLink] : [words.roomDeleted]
+  const kept = copy ? [isReplaced ? words.workWaits : words.copyStays] : []
+  return {
+    title: sentences[0] as string,
+    text: [...sentences.slice(1), ...kept].join(' '),
+    details: isReplaced ? [form] : [],
+    choices: [...(copy ? [[words.copyRoom, copy] as const] : []), [words.newRoom, newRoom]],
+  }
+}

@@ -1,0 +1,214 @@
+/** A page's way into a room whose server may have passes. It follows a replaced link where it can, and else ends the room here. */
+import { peerOf } from '../client/entry-peer.js'
+import { ComityError, RemovedError, RoomAuthError, StorageError } from '../client/errors.js'
+import type { JoinOptions } from '../client/options.js'
+import { MailboxError, observeSaving } from '../mailbox/index.js'
+import { askForPass, type PassState } from '../mailbox/pass.js'
+import type { AnyRoom } from './opened.js'
+import { isTestPage } from './page.js'
+import { newPass, withPasses } from './passes.js'
+import { findRoom, type KnownRoom, outlastsPage, remember } from './rooms.js'
+
+/** Why the server refuses all of this browser's passes. */
+export type Verdict = 'replaced' | 'deleted'
+
+/**
+ * A page stays without direct links for this long, ms. By then it has stored its waiting writes, and the browser's other
+ * tabs have ended their links too, through which a removed page could connect again.
+ */
+const cutFor = 1_200
+/** A refused page asks the server again after this long, ms. The server has just answered, so its outage is likely short. */
+const askAgainAfter = 2_000
+
+const messages = {
+  replaced: 'a member has replaced the link of this room',
+  deleted: 'a member has deleted this room',
+} as const
+
+export class Door {
+  verdict: Verdict | undefined
+  /** Called with the verdict. The room fails a moment later. */
+  onshut: ((verdict: Verdict) => void) | undefined
+  /** Called when the page has another pass. After a verdict, only a new visit can use that. */
+  onpass: (() => void) | undefined
+  readonly #name: string
+  readonly #known: KnownRoom
+  readonly #place: { readonly url: string; readonly room: string }
+  /** Empty for the room's first link. */
+  #pass: string
+  #room: AnyRoom | undefined
+  /** The requests run one at a time, so that none judges a pass that another is about to change. */
+  #line: Promise<unknown> = Promise.resolve()
+  #hasPasses: boolean | undefined
+
+  /** Undefined unless one server alone stands between the room and its people, and the app has no token for it. */
+  static of(name: string, known: KnownRoom, address: string, given: JoinOptions<never>): Door | undefined {
+    const { mailbox, signaling, token } = given
+    const url = mailbox?.url
+    if (!url || token || isTestPage() || [signaling].flat().join() !== url) return undefined
+    return new Door(name, known, { url, room: address })
+  }
+
+  private constructor(name: string, known: KnownRoom, place: { readonly url: string; readonly room: string }) {
+    this.#name = name
+    this.#known = known
+    this.#place = place
+    this.#pass = known.passes?.[0] ?? ''
+  }
+
+  /** For `join`. A room with its first link has no token, so a server without passes sees no difference. */
+  get options(): { token?: () => string } {
+    return this.#pass ? { token: () => this.#pass } : {}
+  }
+
+  /** Looks after the room from now on. */
+  guard(room: AnyRoom): void {
+    this.#room = room
+    room.addEventListener('error', ({ detail }) => {
+      if (detail instanceof RoomAuthError && detail.reason === 'token') this.#checkSoon(true)
+    })
+    let last: string | undefined
+    observeSaving(room).subscribe(({ state, error }) => {
+      const reason = error instanceof MailboxError && error.reason
+      const moment = `${state === 'loading'} ${reason}`
+      // At each visit, and after each outage, the server may have lost its disk.
+      if (moment !== last && (reason === 'denied' || this.#listed.passes)) this.#checkSoon(reason === 'denied')
+      last = moment
+    })
+  }
+
+  /** Resolves with false if the server has no passes. Rejects with `MailboxError` if it has never answered. */
+  async isOffered(): Promise<boolean> {
+    return this.#hasPasses ?? (await this.#ask(this.#pass)) !== 'unsupported'
+  }
+
+  /** Resolves when the page has a new pass. That is on the disk before the server hears of it, since the answer may be lost. */
+  replace(): Promise<void> {
+    return this.#inTurn(async () => {
+      const next = newPass()
+      remember(this.#name, { ...withPasses(this.#listed, this.#pass, next), made: next })
+      if (!outlastsPage(this.#known.secret))
+        throw new StorageError('this browser does not let the page store a new link, so the present one stays')
+      const state = await this.#ask(this.#pass, next)
+      if (state !== 'fits') return this.#refuse(state)
+      this.#cut()
+      this.#use(next)
+    })
+  }
+
+  delete(): Promise<void> {
+    return this.#inTurn(async () => {
+      const state = await this.#ask(this.#pass, null)
+      return state === 'fits' || state === 'deleted' ? this.#shut('deleted') : this.#refuse(state)
+    })
+  }
+
+  /** Tries a pass from a link, or with the empty text those that other tabs have stored. Resolves with true if the page has one that fits. */
+  try(pass: string): Promise<boolean> {
+    return this.#inTurn(async () => {
+      if (pass) remember(this.#name, withPasses(this.#listed, this.#pass, pass))
+      return this.#check()
+    })
+  }
+
+  /** True once for a pass that this browser has made. The person has yet to send that link to the others. */
+  takeNews(): boolean {
+    const { made, ...rest } = this.#listed
+    const isNew = made === this.#pass
+    if (isNew) remember(this.#name, rest)
+    return isNew
+  }
+
+  get #listed(): KnownRoom {
+    return findRoom(this.#known.secret) ?? this.#known
+  }
+
+  get #isOpen(): boolean {
+    return this.#room !== undefined && this.#room.status !== 'left' && !this.#room.error
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#line.then(work)
+    this.#line = result.catch(() => {})
+    return result
+  }
+
+  async #ask(token: string, next?: string | null): Promise<PassState> {
+    const state = await askForPass({ ...this.#place, token, ...(next !== undefined && { next }) })
+    this.#hasPasses = state !== 'unsupported'
+    return state
+  }
+
+  /** `isRefused`: the page has stopped dialing, or cannot save, until it knows why. */
+  #checkSoon(isRefused: boolean): void {
+    this.#inTurn(async () => {
+      if (this.#isOpen && !this.verdict && (await this.#check()) && isRefused) this.#dial()
+    }).catch((error: MailboxError) => {
+      if (isRefused && error.reason === 'unreachable') setTimeout(() => this.#checkSoon(true), askAgainAfter)
+    })
+  }
+
+  /** Resolves with true if the server has passes, and admits the page. */
+  async #check(): Promise<boolean> {
+    const { fitted } = this.#listed
+    let pass = this.#pass
+    let state = await this.#ask(pass)
+    // Only a pass that has fitted before is set again. Any other could be a slip, and would lock all members out.
+    if (state === 'none' && fitted) [pass, state] = [fitted, await this.#ask(fitted, fitted)]
+    if (state === 'replaced') this.#cut()
+    for (const other of this.#listed.passes ?? [])
+      if (state === 'replaced' && other && other !== this.#pass) [pass, state] = [other, await this.#ask(other)]
+    if (state === 'fits') this.#use(pass)
+    else if (state === 'replaced' || state === 'deleted') this.#shut(state)
+    return state === 'fits' || state === 'none'
+  }
+
+  /** The server has not made the change that this page has asked for. */
+  async #refuse(state: PassState): Promise<never> {
+    if (state === 'unsupported')
+      throw new MailboxError(
+        'no-mailbox',
+        'the server has no passes: start it with --revocable, or the option revocable',
+      )
+    await this.#check()
+    if (this.verdict) throw new RemovedError(messages[this.verdict], this.verdict)
+    throw new ComityError('conflict', 'the link has just been replaced, and this page has the new one', {
+      retryable: true,
+    })
+  }
+
+  #use(pass: string): void {
+    const listed = findRoom(this.#known.secret)
+    // A room that another tab has removed meanwhile must not come back.
+    if (listed && (listed.fitted !== pass || listed.passes?.[0] !== pass))
+      remember(this.#name, { ...withPasses(listed, pass), fitted: pass })
+    const room = this.#room
+    if (room && !this.verdict) setTimeout(() => this.verdict || peerOf(room).cutLinks(false), cutFor)
+    if (pass === this.#pass) return
+    this.#pass = pass
+    this.#dial()
+    this.onpass?.()
+  }
+
+  #dial(): void {
+    if (!this.#room || this.verdict) return
+    const peer = peerOf(this.#room)
+    peer.updateOptions({ ...peer.joining, ...this.options })
+  }
+
+  /** A direct link may lead to a page that is to stay out. */
+  #cut(): void {
+    if (this.#room) peerOf(this.#room).cutLinks(true)
+  }
+
+  #shut(verdict: Verdict): void {
+    const room = this.#room
+    if (this.verdict || !room) return
+    this.verdict = verdict
+    this.#cut()
+    this.onshut?.(verdict)
+    const { connection } = peerOf(room)
+    const failure = { code: 'room-auth', message: messages[verdict], details: { reason: verdict } } as const
+    setTimeout(() => connection.ended ?? connection.fail(failure), cutFor)
+  }
+}

@@ -1,0 +1,232 @@
+/** A replaced link and a deleted room, in Chromium with the installed package. */
+import type { Page } from '@playwright/test'
+import { it } from 'vitest'
+import type * as entry from '../../src/app/index.js'
+import type { Room } from '../../src/index.js'
+import type { Versions } from '../../src/versions/index.js'
+import { statusOf } from './bar.js'
+import { askToReplace, expect, newLinkOf, paste, press, replaceLink, saved, serveDoorApp } from './door-app.js'
+
+declare const [room, app, versions, finish, rooms]: [Room, typeof entry, Versions, () => Promise<boolean>, entry.Rooms]
+
+const begin = serveDoorApp()
+const isTold = (page: Page, text = 'This link was replaced') => expect(page.getByRole('dialog')).toContainText(text)
+const hasTitle = (page: Page, title: string) => expect(page.getByLabel('Title')).toHaveValue(title)
+const isPassRequest = (body: string | null): boolean => /"type":"pass".*"next"/.test(body ?? '')
+
+it('a replaced link keeps content, names, seats and versions, and the old one says why it shows nothing', async () => {
+  const { ann, first, open } = await begin()
+  await ann.evaluate(() => versions.save('first draft'))
+  const otherTab = await open(first, ann.context())
+  await saved(otherTab)
+  await otherTab.getByRole('button', { name: 'Later' }).waitFor()
+  await press(ann, 'Later')
+  await askToReplace(ann)
+  await ann.screenshot({ path: '/tmp/door-1.png' })
+  await press(ann, 'Replace it')
+  await expect(ann.getByText('This is the new link.')).toBeVisible()
+  await ann.screenshot({ path: '/tmp/door-2.png' })
+  const link = await newLinkOf(ann)
+  expect(link).toMatch(new RegExp(`${first.slice(-40)}-[\\da-f]{32}$`))
+  await expect(ann).toHaveURL(link)
+  await expect(otherTab).toHaveURL(link)
+
+  const stranger = await open(first)
+  await isTold(stranger)
+  await expect(stranger).toHaveTitle('RemovedError replaced')
+  await expect(stranger.getByRole('button', { name: /I am|Go on in a copy/ })).toHaveCount(0)
+  await stranger.screenshot({ path: '/tmp/door-3.png' })
+
+  const phone = await open(link)
+  await press(phone, 'I am Ann')
+  await hasTitle(phone, 'Plans')
+  await expect(phone.getByText('Seat 1 of 1')).toBeVisible()
+  expect(await phone.evaluate(async () => (await versions.list()).map(({ label }) => label))).toContain('first draft')
+  await phone.getByLabel('Title').fill('Later plans')
+  for (const page of [ann, otherTab]) await hasTitle(page, 'Later plans')
+
+  // An old link from a chat leads a member in too.
+  const second = await ann.evaluate(() => app.replaceLink(room))
+  const fromChat = await open(link, ann.context())
+  await saved(fromChat)
+  await expect(fromChat).toHaveURL(second)
+})
+
+it.each(['obeys', 'ignores'])('a page that %s its refusal gets no later write, and loses its lock', async (kind) => {
+  const { ann, first, enter, newBrowser } = await begin()
+  const context = await newBrowser()
+  const eve = await enter('Eve', first, context)
+  await expect.poll(() => eve.evaluate(() => room.members.current.map(({ link }) => link))).toContain('webrtc')
+  await eve.evaluate(() => room.locks.acquire('pen', { lease: 10_000 }).then(() => {}))
+  // Such a page never learns the verdict, so it keeps its direct links.
+  if (kind === 'ignores') await context.route(/comity-mailbox/, (route) => route.abort())
+  await replaceLink(ann)
+  const began = performance.now()
+  await ann.getByLabel('Title').fill('Not for Eve')
+  await ann.evaluate(() => room.locks.request('pen', () => {}))
+  console.log(kind, 'lock after', performance.now() - began)
+  await saved(ann)
+  if (kind === 'obeys') await isTold(eve)
+  await hasTitle(eve, 'Plans')
+})
+
+it.each(['', '&boards'])('an offline member is told, and his work arrives with the new link%s', async (query) => {
+  const { ann, first, home, enter, open } = await begin({ query })
+  const away = await enter('Ben', first)
+  const context = away.context()
+  await ann.goto('about:blank')
+  await context.setOffline(true)
+  await away.getByLabel('Text').fill('Written on the train')
+  await expect(statusOf(away)).toContainText('Only on this device')
+  await away.evaluate(() => finish())
+  await away.close()
+  await ann.goto(first)
+  await saved(ann)
+  const link = await replaceLink(ann)
+  await expect(ann).toHaveURL(link)
+
+  await context.setOffline(false)
+  const ben = await open(query ? first : home, context)
+  await isTold(ben, 'Your work stays on this device until then.')
+  await expect(statusOf(ben)).toContainText('This link was replaced')
+  await ben.screenshot({ path: '/tmp/door-4.png' })
+  await paste(ben, first)
+  await isTold(ben, 'That link no longer works.')
+  await paste(ben, `Here it is:\n> ${link.slice(0, -20)}\n> ${link.slice(-20)}.`)
+  await expect(ann.getByLabel('Text')).toHaveValue('Written on the train')
+  await expect(ben.getByText('Seat 2 of 2')).toBeVisible()
+  await saved(ben)
+  if (query) expect(link).toContain(await ben.evaluate(() => rooms.current[0]?.invite))
+})
+
+it('no typed letter is lost while the link is replaced, and the address bar takes the new link', async () => {
+  const { ann, first, enter } = await begin()
+  const ben = await enter('Ben', first)
+  const words = 'She types these words under a lock, before and after the link changes.'
+  await ann.getByLabel('Text').pressSequentially(words.slice(0, 10))
+  const typing = ann.getByLabel('Text').pressSequentially(words.slice(10), { delay: 80 })
+  const link = await ann.evaluate(() => app.replaceLink(room))
+  await isTold(ben)
+  await typing
+  expect(await ann.evaluate(() => finish())).toBe(true)
+  await saved(ann)
+  await ben.goto(link)
+  await expect(ben.getByLabel('Text')).toHaveValue(words)
+})
+
+it('a tab that closes before the answer locks no member out, and of two members one wins', async () => {
+  const { ann, first, home, enter, open } = await begin()
+  const context = ann.context()
+  await ann.routeWebSocket(/./, () => {})
+  await ann.reload()
+  const answered = new Promise((resolve) =>
+    ann.route(/comity-mailbox/, (route) =>
+      isPassRequest(route.request().postData()) ? route.fetch().then(resolve) : route.continue(),
+    ),
+  )
+  await askToReplace(ann)
+  await press(ann, 'Replace it')
+  await answered
+  await ann.close()
+  const again = await open(home, context)
+  const link = await newLinkOf(again)
+  expect(link).not.toBe(first)
+
+  const pages = [again, await enter('Ben', link)]
+  const held: (() => Promise<void>)[] = []
+  for (const page of pages)
+    await page.route(/comity-mailbox/, async (route) => {
+      if (!isPassRequest(route.request().postData())) return route.continue()
+      if (held.push(() => route.continue()) === 2) await Promise.all(held.map((send) => send()))
+    })
+  const outcomes = await Promise.all(
+    pages.map((page) => page.evaluate(() => app.replaceLink(room).catch(({ reason }) => reason as string))),
+  )
+  const loser = pages[outcomes.indexOf('replaced')] as Page
+  await isTold(loser)
+  await paste(loser, outcomes.find((outcome) => outcome !== 'replaced') as string)
+  await saved(loser)
+
+  // The manual's sample.
+  expect(await loser.evaluate('replaceAndDelete()')).toMatch(/#invite=[\da-f]{40}-[\da-f]{32}$/)
+  await isTold(loser, 'This room was deleted for everyone')
+})
+
+it('a deleted room leaves no content on the server, and its members go on in a copy', async () => {
+  const { ann, first, enter, open, sizes } = await begin()
+  await ann.evaluate(() => versions.save('first draft'))
+  const ben = await enter('Ben', first)
+  await ben.getByLabel('Title').fill('Our plans')
+  await hasTitle(ann, 'Our plans')
+  await ben.goto('about:blank')
+  const eve = await enter('Eve', first)
+  expect(sizes().length).toBeGreaterThan(2)
+  await press(eve, 'Menu')
+  await press(eve, 'Delete for everyone')
+  await press(eve, 'Delete it')
+  for (const page of [eve, ann]) await isTold(page, 'This room was deleted for everyone')
+  const left = sizes()
+  // The mark of the deletion.
+  expect(left).toHaveLength(1)
+  expect(left[0]).toBeLessThan(100)
+  await ben.goto(first)
+  await isTold(ben, 'This browser keeps its copy')
+  await expect.poll(() => ben.evaluate(() => room.error?.name)).toBe('RemovedError')
+  await ben.screenshot({ path: '/tmp/door-5.png' })
+  expect(sizes()).toEqual(left)
+
+  await press(ann, 'Go on in a copy')
+  await expect(ann).not.toHaveURL(first)
+  await expect(ann.getByText('Seat 1 of 3')).toBeVisible()
+  await saved(ann)
+  const inCopy = await open(ann.url(), ben.context())
+  await hasTitle(inCopy, 'Our plans')
+  await expect(inCopy.getByText('Seat 2 of 3')).toBeVisible()
+})
+
+it('a copy has the work that a shut-out member could not send', async () => {
+  const { ann, first, enter } = await begin()
+  const eve = await enter('Eve', first)
+  await ann.goto('about:blank')
+  await replaceLink(eve)
+  // She types before the page has heard why the server refuses it.
+  let tell = (): void => {}
+  const told = new Promise<void>((resolve) => (tell = resolve))
+  await ann.route(/comity-mailbox/, async (route) => {
+    if (route.request().postData()?.includes('"type":"pass"')) await told
+    await route.continue()
+  })
+  await ann.goto(first)
+  await ann.getByLabel('Title').fill('Typed at the door')
+  tell()
+  await press(ann, 'Go on in a copy')
+  await expect(ann).not.toHaveURL(first)
+  await hasTitle(ann, 'Typed at the door')
+  await saved(ann)
+})
+
+it('after a lost disk the old link stops working at the next visit of a member', async () => {
+  const { ann, first, open, loseDisk } = await begin()
+  const link = await replaceLink(ann)
+  await ann.goto('about:blank')
+  await loseDisk()
+  const isSet = ann.waitForResponse((response) => isPassRequest(response.request().postData()))
+  await ann.goto(link)
+  await isSet
+  await isTold(await open(first))
+  const phone = await open(link)
+  await press(phone, 'I am Ann')
+  await hasTitle(phone, 'Plans')
+})
+
+it('a server without the option gives the menu no such entries, and the calls say why', async () => {
+  const { ann, first } = await begin({ revocable: false })
+  const asked = ann.waitForResponse((response) => Boolean(response.request().postData()?.includes('"type":"pass"')))
+  await press(ann, 'Menu')
+  await asked
+  expect(await ann.evaluate(() => app.replaceLink(room).catch(({ message }) => message))).toContain('--revocable')
+  await expect(ann.getByRole('button', { name: /Replace the link|Delete for everyone/ })).toHaveCount(0)
+  await ann.reload()
+  await saved(ann)
+  await expect(ann).toHaveURL(first)
+})

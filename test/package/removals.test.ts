@@ -1,0 +1,94 @@
+/** A person leaves a browser, or the list of people. In Chromium with the installed package. */
+import type { Page } from '@playwright/test'
+import { it } from 'vitest'
+import type * as entry from '../../src/app/index.js'
+import type { Room } from '../../src/index.js'
+import { statusOf } from './bar.js'
+import { expect, press, saved, serveDoorApp } from './door-app.js'
+import { enterAs } from './plain-app.js'
+
+declare const [room, app, logOut]: [Room, typeof entry, () => Promise<void>]
+
+const begin = serveDoorApp()
+const stored = (page: Page) => page.evaluate(() => JSON.stringify([{ ...localStorage }, { ...sessionStorage }]))
+const names = (page: Page) =>
+  page.evaluate(() => [...app.observePeople(room).current.values()].map(({ name }) => name).sort())
+
+async function isAskedAsStranger(page: Page, link: string): Promise<void> {
+  expect(await stored(page)).not.toMatch(new RegExp(`${link.slice(-40)}|Ann`))
+  expect(page.url()).not.toContain(link.slice(-40))
+  await page.goto('about:blank')
+  await page.goto(link)
+  await page.getByRole('button', { name: 'I am Ann' }).waitFor()
+  await expect(page.getByLabel('Your name')).toHaveValue('')
+  await enterAs(page, 'Next')
+  await expect(page.getByText('Seat 0 of 1')).toBeVisible()
+}
+
+it.each(['', '&boards'])('"Remove" takes the open room, its key and her name off the browser%s', async (query) => {
+  const { ann, first, open } = await begin({ query })
+  const otherTab = await open(first, ann.context())
+  await press(ann, 'Later')
+  await press(ann, 'Menu')
+  await press(ann, 'Remove')
+  await ann.screenshot({ path: '/tmp/door-6.png' })
+  await press(ann, 'Remove anyway')
+  await expect(ann.getByText('This room is open in another tab.')).toBeVisible()
+  await otherTab.close()
+  await expect
+    .poll(() =>
+      ann.evaluate(() => room.members.current.filter((one) => one.connected && one.link === 'broadcast').length),
+    )
+    .toBe(0)
+  await press(ann, 'Remove anyway')
+  await expect(ann.getByText('This is a new room.')).toBeVisible()
+  await isAskedAsStranger(ann, first)
+})
+
+it('"Remove" and the logout of the guide ask about unsent work', async () => {
+  const { ann, first } = await begin()
+  await ann.context().setOffline(true)
+  await ann.getByLabel('Title').fill('Not sent')
+  await expect(statusOf(ann)).toContainText('Only on this device')
+  await press(ann, 'Menu')
+  await press(ann, 'Remove')
+  await expect(ann.getByText('may have work that is only on this device')).toBeVisible()
+  await press(ann, 'Keep')
+  const asked = ann.waitForEvent('dialog').then((dialog) => dialog.dismiss())
+  await ann.evaluate(() => logOut())
+  await asked
+  await ann.context().setOffline(false)
+  await saved(ann)
+
+  await ann.getByLabel('Title').fill('Sent just before')
+  await ann.evaluate(() => logOut())
+  await isAskedAsStranger(ann, first)
+  await expect(ann.getByLabel('Title')).toHaveValue('Sent just before')
+})
+
+it('an absent person can be removed, and is asked for a name at her return', async () => {
+  const { ann, first, enter } = await begin()
+  const [ben, cy] = [await enter('Ben', first), await enter('Cy', first)]
+  const user = await cy.evaluate(() => room.user)
+  await expect.poll(() => names(ann)).toEqual(['Ann', 'Ben', 'Cy'])
+  expect(await cy.evaluate((user) => app.removePerson(room, user).catch(({ code }) => code), user)).toBe('conflict')
+  await ben.goto('about:blank')
+  await press(ann, 'People')
+  await press(ann, 'Remove')
+  await ann.screenshot({ path: '/tmp/door-7.png' })
+  await press(ann, 'Remove anyway')
+  await expect.poll(() => names(cy)).toEqual(['Ann', 'Cy'])
+  await cy.goto('about:blank')
+  await expect(ann.getByText('Away')).toBeVisible()
+  await ann.evaluate((user) => app.removePerson(room, user), user)
+  expect(await names(ann)).toEqual(['Ann'])
+
+  await ben.goto(first)
+  await enterAs(ben, 'Benjamin')
+  await expect(ben.getByText('Seat 2 of 3')).toBeVisible()
+  await expect.poll(() => names(ann)).toEqual(['Ann', 'Benjamin'])
+  // The second name was a mistake.
+  await cy.goto(first)
+  await press(cy, 'I am Benjamin')
+  await expect(cy.getByText('Seat 2 of 3')).toBeVisible()
+})
