@@ -1,4 +1,5 @@
 /** The way out for members whom the wrong person has shut out: this browser's copy becomes a room with a new secret. */
+import { peerOf } from '../client/entry-peer.js'
 import type { JoinOptions } from '../client/options.js'
 import { createSecret, roomAddress } from '../client/secret.js'
 import { type Page, quietly } from './page.js'
@@ -14,7 +15,9 @@ export async function copyRoom(
   options: JoinOptions<never>,
 ): Promise<string> {
   const old = await page.join(name, { ...options, ...quietly })
-  const backup = await old.export({ consistency: 'local' }).finally(() => old.leave())
+  const backup = await Promise.resolve(peerOf(old).mailbox?.whenAdopted())
+    .then(() => old.export({ consistency: 'local' }))
+    .finally(() => old.leave())
   const secret = await createSecret(name)
   const copy = await page.join(name, { ...options, ...quietly, secret, create: true })
   await copy.import(backup).finally(() => copy.leave())

@@ -1,4 +1,5 @@
 /** Takes a room off this browser. */
+import { peerOf } from '../client/entry-peer.js'
 import { ComityError } from '../client/errors.js'
 import { forget } from '../client/join.js'
 import { roomAddress } from '../client/secret.js'
@@ -43,5 +44,5 @@ export async function checkRemovable(room: AnyRoom, how: Removal): Promise<void>
   if ('acceptDataLoss' in how) return
   const saving = observeSaving(room)
   for await (const { state, error } of saving) if (state === 'saved' || state === 'local' || error) break
-  if (saving.current.state !== 'saved') throw new UnsentWorkError("wait for 'saved'")
+  if (saving.current.state !== 'saved' || !peerOf(room).mailbox) throw new UnsentWorkError("wait for 'saved'")
 }

@@ -42,7 +42,7 @@ export class WaitingWorkStore {
   /** The stored runs that began before their keys had loaded. */
   readonly #guesses = new WeakSet<Run>()
   /** What this page sends for other pages: the keys of their marks, and their votes as JSON. */
-  readonly #sent = new Set<string>()
+  readonly #sent = new Map<string, Promise<unknown>>()
   /** The first write or vote that waited at the last look. */
   #oldest: unknown
   /** It outlasts its mark, or a page that has just read that mark could take it for an orphan. */
@@ -90,7 +90,7 @@ export class WaitingWorkStore {
   sendOthers(): void {
     const { connection } = this.#peer
     const once = (id: string, send: () => Promise<unknown>): void => {
-      if (!this.#sent.has(id) && this.#sent.add(id)) send().catch(ignore)
+      if (!this.#sent.has(id)) this.#sent.set(id, send().catch(ignore))
     }
     const vote = (command: Command): Promise<unknown> =>
       connection.call({ type: 'write', command }).then(
@@ -113,6 +113,14 @@ export class WaitingWorkStore {
           this.#saving.worked()
         })
     }
+  }
+
+  /** Resolves when the room has what other pages of the browser have left, or lists it. */
+  async whenSent(): Promise<void> {
+    await this.#saving.marks.read()
+    this.sendOthers()
+    await Promise.all(this.#sent.values())
+    if (this.#sent.size > 0) await this.#peer.connection.call(roundTrip)
   }
 
   /**

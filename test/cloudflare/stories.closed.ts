@@ -73,6 +73,35 @@ it('a new device restores what was deleted, from a version that no person has sa
   expect(state).toMatchObject([[{ key: 'day', value: 'Friday' }], [['mood', 'fine']]])
 })
 
+it('a replaced link keeps the room for the people who get it, and a deletion ends the room', async () => {
+  const workerd = await startWorkerd()
+  const [ada, ben] = await people.meet(workerd.origin)
+  const first = ada.url()
+  await ada.getByLabel('Note').fill('Ship it')
+  await sees(ben, 'Ship it')
+  for (const name of ['Menu', 'Replace the link', 'Replace it']) await press(ada, name)
+  await expectPage(ada.getByText('This is the new link.')).toBeVisible()
+  const link = await ada.getByLabel('Invite link').inputValue()
+  await expectPage(ben.getByRole('dialog')).toContainText('This link was replaced')
+  await expectPage(statusOf(ada)).toHaveText('Saved')
+  await leave(ada)
+
+  await workerd.reset()
+  const phone = await people.open(first)
+  await expectPage(phone.getByRole('dialog')).toContainText('This link was replaced')
+  await phone.getByRole('dialog').getByLabel('Paste a link').fill(link)
+  await press(phone, 'Open')
+  await press(phone, 'I am Ada')
+  await sees(phone, 'Ship it')
+
+  for (const name of ['Menu', 'Delete for everyone', 'Delete it']) await press(phone, name)
+  await expectPage(phone.getByRole('dialog')).toContainText('This room was deleted for everyone')
+  const { rowsWritten } = await workerd.counts()
+  await ben.reload()
+  await expectPage(ben.getByRole('dialog')).toContainText('This room was deleted for everyone')
+  expect((await workerd.counts()).rowsWritten).toBe(rowsWritten)
+})
+
 describe.runIf(isThorough)('at length', () => {
   it.each(['webrtc', 'server-relay'] as const)(
     'the object is reset: a holder by %s keeps the lock, and a third person joins',

@@ -256,7 +256,7 @@ it('imports the names of a backup into a new room, and asks before it removes th
   await expect.poll(() => again.evaluate('globalThis.room?.user')).toBe(user)
 
   await ann.context().grantPermissions(['clipboard-read', 'clipboard-write'])
-  for (const name of ['Menu', 'Remove', 'Copy the link']) await button(ann, name).click()
+  for (const name of ['Menu', 'Remove', 'Copy the link']) await button(ann, name).last().click()
   await expect(ann.getByRole('alert')).toContainText(/only its link opens it again.*The link is copied/)
   expect(await ann.evaluate('navigator.clipboard.readText()')).toBe(link)
   await expect(ann.getByRole('listitem')).toHaveCount(2)

@@ -97,9 +97,10 @@ export function serveDoorApp() {
       open,
       enter,
       newBrowser: served.newBrowser,
-      /** The size of each file on the server's disk. */
+      /** The size of each file on the server's disk, but for its notes on use and attendance. */
       sizes: () =>
         readdirSync(directory, { recursive: true, encoding: 'utf8' })
+          .filter((path) => !path.endsWith('.json'))
           .map((path) => statSync(join(directory, path)))
           .flatMap((entry) => (entry.isFile() ? entry.size : [])),
       async loseDisk(): Promise<void> {

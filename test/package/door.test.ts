@@ -25,7 +25,6 @@ it('a replaced link keeps content, names, seats and versions, and the old one sa
   await ann.screenshot({ path: '/tmp/door-1.png' })
   await press(ann, 'Replace it')
   await expect(ann.getByText('This is the new link.')).toBeVisible()
-  await ann.screenshot({ path: '/tmp/door-2.png' })
   const link = await newLinkOf(ann)
   expect(link).toMatch(new RegExp(`${first.slice(-40)}-[\\da-f]{32}$`))
   await expect(ann).toHaveURL(link)
@@ -35,7 +34,6 @@ it('a replaced link keeps content, names, seats and versions, and the old one sa
   await isTold(stranger)
   await expect(stranger).toHaveTitle('RemovedError replaced')
   await expect(stranger.getByRole('button', { name: /I am|Go on in a copy/ })).toHaveCount(0)
-  await stranger.screenshot({ path: '/tmp/door-3.png' })
 
   const phone = await open(link)
   await press(phone, 'I am Ann')
@@ -57,14 +55,12 @@ it.each(['obeys', 'ignores'])('a page that %s its refusal gets no later write, a
   const context = await newBrowser()
   const eve = await enter('Eve', first, context)
   await expect.poll(() => eve.evaluate(() => room.members.current.map(({ link }) => link))).toContain('webrtc')
-  await eve.evaluate(() => room.locks.acquire('pen', { lease: 10_000 }).then(() => {}))
+  await eve.evaluate(() => room.locks.acquire('pen', { lease: 5_000 }).then(() => {}))
   // Such a page never learns the verdict, so it keeps its direct links.
   if (kind === 'ignores') await context.route(/comity-mailbox/, (route) => route.abort())
   await replaceLink(ann)
-  const began = performance.now()
   await ann.getByLabel('Title').fill('Not for Eve')
   await ann.evaluate(() => room.locks.request('pen', () => {}))
-  console.log(kind, 'lock after', performance.now() - began)
   await saved(ann)
   if (kind === 'obeys') await isTold(eve)
   await hasTitle(eve, 'Plans')
@@ -89,7 +85,6 @@ it.each(['', '&boards'])('an offline member is told, and his work arrives with t
   const ben = await open(query ? first : home, context)
   await isTold(ben, 'Your work stays on this device until then.')
   await expect(statusOf(ben)).toContainText('This link was replaced')
-  await ben.screenshot({ path: '/tmp/door-4.png' })
   await paste(ben, first)
   await isTold(ben, 'That link no longer works.')
   await paste(ben, `Here it is:\n> ${link.slice(0, -20)}\n> ${link.slice(-20)}.`)
@@ -137,15 +132,16 @@ it('a tab that closes before the answer locks no member out, and of two members 
   for (const page of pages)
     await page.route(/comity-mailbox/, async (route) => {
       if (!isPassRequest(route.request().postData())) return route.continue()
-      if (held.push(() => route.continue()) === 2) await Promise.all(held.map((send) => send()))
+      if (held.length === 2) await route.continue()
+      else if (held.push(() => route.continue()) === 2) await Promise.all(held.map((send) => send()))
     })
   const outcomes = await Promise.all(
     pages.map((page) => page.evaluate(() => app.replaceLink(room).catch(({ reason }) => reason as string))),
   )
   const loser = pages[outcomes.indexOf('replaced')] as Page
   await isTold(loser)
-  await paste(loser, outcomes.find((outcome) => outcome !== 'replaced') as string)
-  await saved(loser)
+  await Promise.all([loser.waitForEvent('load'), paste(loser, outcomes.find((one) => one !== 'replaced') as string)])
+  await hasTitle(loser, 'Plans')
 
   // The manual's sample.
   expect(await loser.evaluate('replaceAndDelete()')).toMatch(/#invite=[\da-f]{40}-[\da-f]{32}$/)
@@ -166,9 +162,7 @@ it('a deleted room leaves no content on the server, and its members go on in a c
   await press(eve, 'Delete it')
   for (const page of [eve, ann]) await isTold(page, 'This room was deleted for everyone')
   const left = sizes()
-  // The mark of the deletion.
-  expect(left).toHaveLength(1)
-  expect(left[0]).toBeLessThan(100)
+  expect(left).toEqual(['deleted'.length])
   await ben.goto(first)
   await isTold(ben, 'This browser keeps its copy')
   await expect.poll(() => ben.evaluate(() => room.error?.name)).toBe('RemovedError')

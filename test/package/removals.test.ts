@@ -31,7 +31,6 @@ it.each(['', '&boards'])('"Remove" takes the open room, its key and her name off
   await press(ann, 'Later')
   await press(ann, 'Menu')
   await press(ann, 'Remove')
-  await ann.screenshot({ path: '/tmp/door-6.png' })
   await press(ann, 'Remove anyway')
   await expect(ann.getByText('This room is open in another tab.')).toBeVisible()
   await otherTab.close()

@@ -8,9 +8,10 @@ import { notice, type Question } from './notice.js'
 export function doorEntries(words: Words, door: Door): HTMLElement {
   const [box, question] = [element('div', 'items'), element('div')]
   const entry = (label: string, text: string, yes: string, act: () => Promise<void>): HTMLElement =>
-    button(label, () => {
+    button(label, ({ target }) => {
       const choices = [[words.cancel, () => fill(question)] as const, [yes, () => act().catch(explain)] as const]
       fill(question, notice(words, { text, choices }))
+      ;(target as Element).after(question)
       question.scrollIntoView?.({ block: 'nearest' })
     })
   const explain = (error: Error): string =>
@@ -21,7 +22,6 @@ export function doorEntries(words: Words, door: Door): HTMLElement {
       box.append(
         entry(words.replaceLink, words.replaceQuestion, words.replaceNow, () => door.replace()),
         entry(words.deleteRoom, words.deleteQuestion, words.deleteNow, () => door.delete()),
-        question,
       ),
     // The status line says that the server does not answer.
     () => {},

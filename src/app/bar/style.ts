@@ -84,7 +84,7 @@ label { gap: 2px }
 .panel > * + * { padding-top: 10px; border-top: 1px solid #8884 }
 .panel > .items + .items { margin-top: -10px; padding: 0; border: 0 }
 .items { display: grid; margin-inline: -8px }
-.items > div { margin: 4px 8px 0 }
+.items > div { margin: 4px 8px }
 .items > button { padding-inline: 8px; border: 0; text-align: start }
 .asking, .notices.open { left: 0; right: 0; width: 28em; margin-inline: auto; padding: 16px }
 .asking { top: max(72px, 14%); max-height: calc(86% - 80px); width: 24em }
@@ -96,6 +96,7 @@ label { gap: 2px }
 dialog { inset: 0; width: 24em; margin: auto; padding: 16px }
 ul { padding: 0 }
 li { padding-block: 6px }
+.person > .face { flex: none }
 .person > :nth-child(2) { flex: 1 }
 li .line > button { border-color: #8884 }
 .known { padding-top: 4px }

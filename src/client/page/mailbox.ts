@@ -51,6 +51,8 @@ export interface OpenMailbox {
   readonly isBusy: boolean
   /** Resolves with true if the box has a copy, so that the room must not be founded. Never rejects. */
   hasCopy(): Promise<boolean>
+  /** Resolves when the room has the waiting writes that the browser's ended pages have stored. */
+  whenAdopted(): Promise<void>
   /** Sends without the usual pause. Resolves when the box has all, has failed, or after 5 s. */
   flush(): Promise<void>
   openDocument(document: MailedDocument): MailedDocumentHandle
