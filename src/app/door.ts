@@ -1,6 +1,7 @@
 /** A page's way into a room whose server may have passes. It follows a replaced link where it can, and else ends the room here. */
 import { peerOf } from '../client/entry-peer.js'
-import { ComityError, RemovedError, RoomAuthError, StorageError } from '../client/errors.js'
+import { errorOf } from '../client/error-of.js'
+import { ComityError, RoomAuthError, StorageError } from '../client/errors.js'
 import type { JoinOptions } from '../client/options.js'
 import { MailboxError, observeSaving } from '../mailbox/index.js'
 import { askForPass, type PassState } from '../mailbox/pass.js'
@@ -20,9 +21,13 @@ const cutFor = 1_200
 /** A refused page asks the server again after this long, ms. The server has just answered, so its outage is likely short. */
 const askAgainAfter = 2_000
 
-const messages = {
-  replaced: 'a member has replaced the link of this room',
-  deleted: 'a member has deleted this room',
+const failures = {
+  replaced: {
+    code: 'room-auth',
+    message: 'a member has replaced the link of this room',
+    details: { reason: 'removed' },
+  },
+  deleted: { code: 'room-auth', message: 'a member has deleted this room', details: { reason: 'deleted' } },
 } as const
 
 export class Door {
@@ -171,7 +176,7 @@ export class Door {
         'the server has no passes: start it with --revocable, or the option revocable',
       )
     await this.#check()
-    if (this.verdict) throw new RemovedError(messages[this.verdict], this.verdict)
+    if (this.verdict) throw errorOf(failures[this.verdict])
     throw new ComityError('conflict', 'the link has just been replaced, and this page has the new one', {
       retryable: true,
     })
@@ -208,7 +213,6 @@ export class Door {
     this.#cut()
     this.onshut?.(verdict)
     const { connection } = peerOf(room)
-    const failure = { code: 'room-auth', message: messages[verdict], details: { reason: verdict } } as const
-    setTimeout(() => connection.ended ?? connection.fail(failure), cutFor)
+    setTimeout(() => connection.ended ?? connection.fail(failures[verdict]), cutFor)
   }
 }

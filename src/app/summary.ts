@@ -11,8 +11,6 @@ import { english, type Words } from './words.js'
 /** Why a page waits, or why its work is not saved. Each is also the key of its text in `Words`. */
 export type Cause =
   | 'failed'
-  | 'replaced'
-  | 'roomDeleted'
   | 'actionWaits'
   | 'offline'
   | 'noServer'
@@ -35,6 +33,8 @@ export interface Summary {
   readonly cause: Cause | null
   /** The error behind the cause, if there is one. */
   readonly error?: Error
+  /** Set beside the cause `failed` if a member has replaced the room's link, or has deleted the room. */
+  readonly ended?: 'replaced' | 'deleted'
 }
 
 const observed = /* @__PURE__ */ new WeakMap<object, Observable<Summary>>()
@@ -97,6 +97,15 @@ function summarize(
   words: Words,
 ): Summary {
   const { state } = saving
+  const ended = room.error && openedOf(room)?.door?.verdict
+  if (ended)
+    return {
+      text: words[ended === 'deleted' ? 'roomDeleted' : ended],
+      state,
+      cause: 'failed',
+      error: room.error,
+      ended,
+    }
   const cause = causeOf(room, saving, why, failure)
   const error = room.error ?? (cause === 'searching' ? failure : saving.error)
   const word = cause && words[cause]
@@ -116,8 +125,6 @@ function causeOf(
   failure: Error | undefined,
 ): Cause | null {
   const isReady = room.status === 'ready'
-  const verdict = openedOf(room)?.door?.verdict
-  if (verdict) return verdict === 'deleted' ? 'roomDeleted' : verdict
   if (room.error) return 'failed'
   const isOffline = globalThis.navigator?.onLine === false
   // A waiting action would advise a person to go online, which she is.

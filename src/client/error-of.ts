@@ -59,8 +59,7 @@ function classified({ code, message, details = {} }: Failure): ComityError {
       return new RoomLeftError(message)
     case 'room-auth':
       if (details['reason'] === 'removed') return new RemovedError(message)
-      if (details['reason'] === 'deleted' || details['reason'] === 'replaced')
-        return new RemovedError(message, details['reason'])
+      if (details['reason'] === 'deleted') return new RemovedError(message, 'deleted')
       return new RoomAuthError(message, details['reason'] === 'incarnation' ? 'identity' : 'token')
     case 'incompatible-peer':
       return new IncompatiblePeerError(message)

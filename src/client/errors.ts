@@ -54,8 +54,8 @@ export class RoomAuthError extends ComityError {
  */
 export class RemovedError extends ComityError {
   override readonly name = 'RemovedError'
-  /** `user` after the server's `removeUser`, `deleted` after a `deleteRoom`, and `replaced` after a member's `replaceLink`. */
-  readonly reason: 'user' | 'deleted' | 'replaced'
+  /** `user` after the server's `removeUser` or a member's `replaceLink`, and `deleted` after a `deleteRoom`. */
+  readonly reason: 'user' | 'deleted'
 
   constructor(message: string, reason: RemovedError['reason'] = 'user') {
     super('room-auth', message)

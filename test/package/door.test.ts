@@ -32,7 +32,7 @@ it('a replaced link keeps content, names, seats and versions, and the old one sa
 
   const stranger = await open(first)
   await isTold(stranger)
-  await expect(stranger).toHaveTitle('RemovedError replaced')
+  await expect(stranger).toHaveTitle('RemovedError user')
   await expect(stranger.getByRole('button', { name: /I am|Go on in a copy/ })).toHaveCount(0)
 
   const phone = await open(link)
@@ -138,9 +138,9 @@ it('a tab that closes before the answer locks no member out, and of two members 
   const outcomes = await Promise.all(
     pages.map((page) => page.evaluate(() => app.replaceLink(room).catch(({ reason }) => reason as string))),
   )
-  const loser = pages[outcomes.indexOf('replaced')] as Page
+  const loser = pages[outcomes.indexOf('user')] as Page
   await isTold(loser)
-  await Promise.all([loser.waitForEvent('load'), paste(loser, outcomes.find((one) => one !== 'replaced') as string)])
+  await Promise.all([loser.waitForEvent('load'), paste(loser, outcomes.find((one) => one !== 'user') as string)])
   await hasTitle(loser, 'Plans')
 
   // The manual's sample.

@@ -101,7 +101,7 @@ it('has every reason', () => {
       'blocked',
       'no-answer',
     ),
-    'RemovedError.reason': allOf<comity.RemovedError['reason']>()('user', 'deleted', 'replaced'),
+    'RemovedError.reason': allOf<comity.RemovedError['reason']>()('user', 'deleted'),
     'RoomAuthError.reason': allOf<comity.RoomAuthError['reason']>()('secret', 'token', 'identity'),
     'StorageError.reason': allOf<comity.StorageReason>()(
       'quota',
