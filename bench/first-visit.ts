@@ -101,25 +101,20 @@ export async function benchFirstVisit(folder: string, rounds: number): Promise<P
         rows: medians,
       },
     ],
-    notes: [`Hocuspocus is ${hocuspocusVersion}. "bare": gzip, no preloading, and the editor in the page's script`],
+    notes: [`Hocuspocus is ${hocuspocusVersion}`],
     problems,
   }
 }
 
 async function buildSetups(data: () => string, packages: string, server: string): Promise<Setup[]> {
-  const theirs = await buildSmallApp(data(), 'first-hocuspocus', false, packages)
-  const store = await buildSmallApp(data(), 'first-store', true)
-  const late = await buildSmallApp(data(), 'first-store', false)
-  const [starter, bare] = [await buildStarter(data(), false), await buildStarter(data(), true)]
+  const theirs = await buildSmallApp(data(), 'first-hocuspocus', packages)
+  const store = await buildSmallApp(data(), 'first-store')
   return [
     { label: 'Hocuspocus', dist: theirs, server },
     { label: 'store', dist: store, beside: ['Hocuspocus', 1.75] },
-    { label: 'store, no preloading', dist: late, beside: ['Hocuspocus'] },
-    { label: 'store, bare', dist: late, isGzip: true, beside: ['Hocuspocus'] },
-    { label: 'store, http', dist: store, isPlain: true, beside: ['store, http, no preloading'] },
-    { label: 'store, http, no preloading', dist: late, isPlain: true },
-    { label: 'starter', dist: starter, isStarter: true, beside: ['starter, bare', 0.8] },
-    { label: 'starter, bare', dist: bare, isStarter: true, isGzip: true },
+    { label: 'store, gzip', dist: store, isGzip: true, beside: ['Hocuspocus'] },
+    { label: 'store, http', dist: store, isPlain: true },
+    { label: 'starter', dist: await buildStarter(data()), isStarter: true },
   ]
 }
 

@@ -1,24 +1,12 @@
-import { existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import process from 'node:process'
-import { fileURLToPath } from 'node:url'
-import { build, createLogger, type InlineConfig, mergeConfig, normalizePath, type Plugin, type Rolldown } from 'vite'
+import { build, createLogger, type InlineConfig, mergeConfig, type Plugin, type Rolldown } from 'vite'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { newFolder } from '../signaling/mailbox/test-mailbox.js'
 import { type ComityPluginOptions, comity } from './index.js'
 
-const own = (file: string): string => normalizePath(fileURLToPath(new URL(`../${file}`, import.meta.url)))
-const library = JSON.stringify(own('index.ts'))
 const pageOf = (script: string): string => `<head></head><script type="module">${script}</script>`
-const joining = pageOf(`import { join } from ${library}; join('room')`)
-
-/** Stands in for the texts of the worker, which exist only in a build and take seconds to bundle. */
-const emptyWorker: Plugin = {
-  name: 'empty-worker',
-  enforce: 'pre',
-  resolveId: (id) => (id.endsWith('worker-source.js') ? own(`bridge/${id}`) : id.endsWith('/worker.js') ? id : null),
-  load: (id) => (/worker(-source)?\.js$/.test(id) ? `export default ${JSON.stringify(id)}` : null),
-}
 
 /** Builds these files from their folder, as `npm run build` does. */
 async function buildApp(files: Record<string, string>, more: InlineConfig = {}, options: ComityPluginOptions = {}) {
@@ -34,60 +22,12 @@ async function buildApp(files: Record<string, string>, more: InlineConfig = {}, 
   const customLogger = { ...createLogger('silent'), info: print, warn: print }
   const input = Object.keys(files).map((file) => join(root, file))
   const usual: InlineConfig = {
-    ...{ root, configFile: false, logLevel: 'silent', customLogger, plugins: [emptyWorker, comity(options)] },
-    worker: { plugins: () => [emptyWorker] },
+    ...{ root, configFile: false, logLevel: 'silent', customLogger, plugins: [comity(options)] },
     build: { minify: false, rolldownOptions: { input } },
   }
   const result = await build(mergeConfig(usual, more))
-  const linksIn = (page: string) =>
-    readFileSync(join(root, 'dist', page), 'utf8').match(/<link [^>]*data-comity.*>/g) ?? []
-  return { root, result, linksIn, printed: () => lines.join('\n') }
+  return { root, result, printed: () => lines.join('\n') }
 }
-
-const withoutHashes = (links: readonly string[]) => links.map((link) => /href="(.*?)-[\w-]{8}\.js"/.exec(link)?.[1])
-const chunksAt = (folder: string) =>
-  ['start', 'network', 'signal-seal', 'worker-source'].map((name) => `${folder}assets/${name}`)
-
-describe('preloading', () => {
-  it('is only for the pages that import Comity at their start, by their relative addresses', async () => {
-    const pages = {
-      'index.html': joining,
-      'team/board/index.html': joining,
-      'about.html': pageOf('console.log(1)'),
-      'later.html': pageOf(`onclick = () => import(${library}).then(({ join }) => join('room'))`),
-    }
-    const { linksIn } = await buildApp(pages, { base: './' })
-    const links = Object.keys(pages).map((page) => withoutHashes(linksIn(page)))
-    expect(links).toEqual([chunksAt('./'), chunksAt('../../'), [], []])
-  })
-
-  it("asks for the page's own script first, also in a page without a head", async () => {
-    const { root } = await buildApp({ 'index.html': joining.replace('<head></head>', '<!doctype html>') })
-    const html = readFileSync(join(root, 'dist/index.html'), 'utf8')
-    expect(html.match(/<script|data-comity/g)).toEqual(['<script', ...Array(4).fill('data-comity')])
-  })
-
-  it.each(['/app/', 'https://cdn.example.org/app/'])('follows the base %s, and has the nonce', async (base) => {
-    const { linksIn } = await buildApp({ 'index.html': joining }, { base, html: { cspNonce: 'NONCE' } })
-    expect(withoutHashes(linksIn('index.html'))).toEqual(chunksAt(base))
-    for (const link of linksIn('index.html')) expect(link).toContain('nonce="NONCE"')
-  })
-
-  it.each<InlineConfig>([
-    { build: { modulePreload: false } },
-    { experimental: { renderBuiltUrl: (file) => `https://cdn.example.org/${file}` } },
-  ])('is off with %j', async (more) => {
-    expect((await buildApp({ 'index.html': joining }, more)).linksIn('index.html')).toEqual([])
-  })
-
-  it('leaves the code of a server as it is, and that build prints no command', async () => {
-    const { result, printed } = await buildApp({ 'a.js': `export { join } from ${library}` }, { build: { ssr: true } })
-    const codes = (result as Rolldown.RolldownOutput).output.map((file) => (file.type === 'chunk' ? file.code : ''))
-    expect(codes.join()).toContain('the script that connects browsers')
-    expect(codes.join()).not.toContain('data-comity')
-    expect(printed()).not.toContain('npx')
-  })
-})
 
 describe('the printed command', () => {
   const page = { 'index.html': pageOf('console.log(1)') }
@@ -115,6 +55,10 @@ describe('the printed command', () => {
     const { root, printed } = await buildApp(page, {}, { printCommand: false })
     expect(printed()).not.toContain('npx')
     expect(existsSync(join(root, '.mailbox'))).toBe(false)
+  })
+
+  it("is left out by a server's build", async () => {
+    expect((await buildApp({ 'a.js': 'export default 1' }, { build: { ssr: true } })).printed()).not.toContain('npx')
   })
 
   it('is left out by a build that watches', async () => {

@@ -2,7 +2,6 @@
 import type { Plugin } from 'vite'
 import { commandHooks } from './command.js'
 import { configHooks } from './config.js'
-import { preloadHooks } from './preload.js'
 import { serverHooks } from './server.js'
 
 export interface ComityPluginOptions {
@@ -16,7 +15,6 @@ export interface ComityPluginOptions {
  * - `vite dev` and `vite preview` answer `/signal`, and keep mailboxes in the folder `.mailbox` of the project. Vite's
  *   `allowedHosts` and `cors` hold there. They leave that path alone if the app's own `proxy` takes it.
  * - In middleware mode there is no such server. The plugin prints the command of one, except in Vitest.
- * - A build preloads the chunks that `join` needs.
  * - A build ends with the command that serves it, unless it has `watch` or `printCommand` is false. Pass
  *   `{ printCommand: false }` if the built pages use another server, or if the app prints its own closing words.
  *
@@ -28,7 +26,6 @@ export function comity(options: ComityPluginOptions = {}): Plugin {
     name: 'comity',
     ...configHooks(),
     ...serverHooks(printCommand),
-    ...preloadHooks(),
     ...(printCommand && commandHooks()),
   }
 }

@@ -1,7 +1,6 @@
 /** Chunks that load late, or not at first. */
 import type { Page } from '@playwright/test'
 import { expect, openTab, type Tab, test } from './kit.js'
-import { joinWithPreloads } from './preloaded-join.js'
 
 declare global {
   interface Window {
@@ -45,13 +44,6 @@ for (const [name, code] of [
     expect(await tab.acquire('door')).toMatchObject({ ok: true })
   })
 }
-
-test('the chunks that comity/vite preloads come once, and again if they have failed', ({ context }) =>
-  joinWithPreloads(async (url) => {
-    const page = await context.newPage()
-    await page.goto(url)
-    return page
-  }))
 
 test('a lock does not wait for the second script, and calls and frames that do are not lost', async ({ meet }) => {
   const meadow = await meet('one browser')

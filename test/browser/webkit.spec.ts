@@ -3,7 +3,6 @@ import { findWebKit } from '../../scripts/webkit.js'
 import { test as base, expect, onlyInAll, until } from './kit.js'
 import { asItShouldBe, leaveAndCrash } from './neighbours.js'
 import { outliveOutage } from './outage.js'
-import { joinWithPreloads } from './preloaded-join.js'
 import { servePreloadingApp } from './preloading-app.js'
 import { WebKitBrowser, type WebKitTab } from './webkit.js'
 import { Commands } from './webkit-commands.js'
@@ -99,9 +98,6 @@ test('a chunk whose preload by Vite has failed is loaded once the server is back
     app.close()
   }
 })
-
-test('the chunks that comity/vite preloads come once, and again if they have failed', ({ open }) =>
-  joinWithPreloads(open))
 
 test('`await using` gives a lock back, though the browser has no symbol for it', async ({ open }) => {
   const tab = await open()
