@@ -51,6 +51,15 @@ describe('the printed command', () => {
     expect(library.printed()).not.toContain('npx')
   })
 
+  it.each<[string, Record<string, string>, InlineConfig]>([
+    ['serve', page, {}],
+    ['signal', page, { base: '/app/' }],
+    ['signal', { 'a.js': 'export default 1' }, {}],
+  ])('of %s ends with --revocable if the plugin has that option', async (command, files, more) => {
+    const { printed } = await buildApp(files, more, { revocable: true })
+    expect(printed()).toMatch(new RegExp(` comity ${command} .*--mailbox \\.mailbox/serve --revocable\n`))
+  })
+
   it('is left out with printCommand: false', async () => {
     const { root, printed } = await buildApp(page, {}, { printCommand: false })
     expect(printed()).not.toContain('npx')

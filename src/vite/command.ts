@@ -8,7 +8,7 @@ import { prepareMailbox } from './mailbox-folder.js'
 /** Without `--no`, npx would install the package `comity` of the npm registry, which is another project. */
 const program = 'npx --no comity'
 
-export function commandHooks(): Pick<Plugin, 'writeBundle' | 'closeBundle'> {
+export function commandHooks(revocable: boolean): Pick<Plugin, 'writeBundle' | 'closeBundle'> {
   /** What the build has written for browsers. A failed build, a library and a server's code have nothing. */
   let written: { folder: string; hasPages: boolean } | undefined
   return {
@@ -26,31 +26,35 @@ export function commandHooks(): Pick<Plugin, 'writeBundle' | 'closeBundle'> {
         written = undefined
         if (output === undefined || this.meta.watchMode) return
         const config = this.environment.getTopLevelConfig()
-        if (output.hasPages) config.logger.info(await describe(output.folder, config))
+        if (output.hasPages) config.logger.info(await describe(output.folder, config, revocable))
         // Astro's preview loads no plugin, so only the build can tell.
-        else warnOfNoServer(config, "a framework's build")
+        else warnOfNoServer(config, "a framework's build", revocable)
       },
     },
   }
 }
 
 /** It is a warning, since Nuxt hides a build's other lines. */
-export function warnOfNoServer({ logger }: ResolvedConfig, where: string): void {
+export function warnOfNoServer({ logger }: ResolvedConfig, where: string, revocable: boolean): void {
   logger.warn(`comity: the plugin gives no server to ${where}. If your app has none, run
 
-  ${program} signal --host 127.0.0.1 --port ${signalingPortDefault} --mailbox .mailbox/serve
+  ${program} signal --host 127.0.0.1 --port ${signalingPortDefault} ${mailboxFlags('.mailbox/serve', revocable)}
 
 and pass { server: 'ws://127.0.0.1:${signalingPortDefault}' } to openRoom. comity({ printCommand: false }) hides this note.
 `)
 }
 
-async function describe(folder: string, { root, base }: ResolvedConfig): Promise<string> {
+async function describe(folder: string, { root, base }: ResolvedConfig, revocable: boolean): Promise<string> {
   // A build does not need to write there. The command names the cause if it cannot either.
   const mailbox = await prepareMailbox(root, 'serve').catch(() => '.mailbox/serve')
-  const [files, flag] = [argumentOf(folder), `--mailbox ${argumentOf(mailbox)}`]
+  const [files, flags] = [argumentOf(folder), mailboxFlags(argumentOf(mailbox), revocable)]
   if (['/', './', ''].includes(base))
-    return `\nServe this build, with signaling and mailboxes:\n\n  ${program} serve ${files} --http ${flag}\n`
-  return `\nServe ${files} at ${base}, and let that host pass /signal on to this server:\n\n  ${program} signal ${flag}\n`
+    return `\nServe this build, with signaling and mailboxes:\n\n  ${program} serve ${files} --http ${flags}\n`
+  return `\nServe ${files} at ${base}, and let that host pass /signal on to this server:\n\n  ${program} signal ${flags}\n`
+}
+
+function mailboxFlags(folder: string, revocable: boolean): string {
+  return `--mailbox ${folder}${revocable ? ' --revocable' : ''}`
 }
 
 /** A path as one argument of the shell that has started the build. */

@@ -7,6 +7,11 @@ import { serverHooks } from './server.js'
 export interface ComityPluginOptions {
   /** False: the plugin prints no command for a server, as in an app that meets elsewhere. Default: true. */
   printCommand?: boolean
+  /**
+   * True: the plugin's server lets members replace a room's link and delete the room, and each printed command has
+   * `--revocable`. Default: false.
+   */
+  revocable?: boolean
 }
 
 /**
@@ -21,22 +26,23 @@ export interface ComityPluginOptions {
  * Throws `TypeError` for an unknown option or a value of the wrong type.
  */
 export function comity(options: ComityPluginOptions = {}): Plugin {
-  const { printCommand } = readOptions(options)
+  const { printCommand, revocable } = readOptions(options)
   return {
     name: 'comity',
     ...configHooks(),
-    ...serverHooks(printCommand),
-    ...(printCommand && commandHooks()),
+    ...serverHooks({ printCommand, revocable }),
+    ...(printCommand && commandHooks(revocable)),
   }
 }
 
 function readOptions(options: ComityPluginOptions): Required<ComityPluginOptions> {
   if (typeof options !== 'object' || options === null)
     throw new TypeError(`comity(): expected an object of options, got ${options === null ? null : typeof options}`)
-  const { printCommand = true, ...others } = options
+  const { printCommand = true, revocable = false, ...others } = options
   const [unknown] = Object.keys(others)
-  if (unknown !== undefined) throw new TypeError(`${unknown}: comity() has no such option, only printCommand`)
-  if (typeof printCommand !== 'boolean')
-    throw new TypeError(`printCommand: expected a boolean, got ${typeof printCommand}`)
-  return { printCommand }
+  if (unknown !== undefined)
+    throw new TypeError(`${unknown}: comity() has no such option, only printCommand and revocable`)
+  for (const [name, value] of Object.entries({ printCommand, revocable }))
+    if (typeof value !== 'boolean') throw new TypeError(`${name}: expected a boolean, got ${typeof value}`)
+  return { printCommand, revocable }
 }

@@ -19,6 +19,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type ClientOptions, WebSocket } from 'ws'
 import { keptCertificate } from '../command/serve/certificate.js'
 import { httpStorage } from '../mailbox/http.js'
+import { askForPass } from '../mailbox/pass.js'
 import { box, copyOf, newFolder, put, start } from '../signaling/mailbox/test-mailbox.js'
 import { headLine, mailboxQuery } from '../signaling/mailbox-protocol.js'
 import { RawClient } from '../signaling/test-kit.js'
@@ -58,6 +59,18 @@ it('dev and preview answer /signal at once, each with its own mailboxes, whateve
   for (const origin of [dev, built]) await ping(origin)
   await put(mailboxOf(dev), copy)
   expect([await mailboxOf(dev).list(box), await mailboxOf(built).list(box)]).toEqual([[copy.id], []])
+})
+
+it.each([
+  [{}, 'unsupported'],
+  [{ revocable: true }, 'fits'],
+])('with the options %j, dev and preview answer a new pass with %s', async (options, state) => {
+  const config = { ...configOf(newFolder(), {}), plugins: [comity(options)] }
+  for (const server of [await (await createServer(config)).listen(), await preview(config)]) {
+    onTestFinished(() => server.close())
+    const request = { url: `${originOf(server)}/signal`, room: '1'.repeat(32), token: '', next: 'a'.repeat(32) }
+    expect(await askForPass(request)).toBe(state)
+  }
 })
 
 it("leaves Vite's own socket alone", async () => {
@@ -218,6 +231,7 @@ describe('in middleware mode', () => {
 
   it('prints the command of a server, and its address for the page', async () => {
     expect(await warningsOf({})).toMatch(/npx --no comity signal .*--port 4444 .*server: 'ws:\/\/127.0.0.1:4444'/s)
+    expect(await warningsOf({}, { revocable: true })).toContain('--mailbox .mailbox/serve --revocable\n')
     expect(await warningsOf({}, { printCommand: false })).toBe('')
   })
 
@@ -258,6 +272,7 @@ it.each([
   [null, 'expected an object of options, got null'],
   [{ path: '/meet' }, 'path: comity() has no such option'],
   [{ printCommand: 'no' }, 'printCommand: expected a boolean, got string'],
+  [{ revocable: 1 }, 'revocable: expected a boolean, got number'],
 ])('refuses the options %j', (options, message) => {
   expect(() => comity(options as never)).toThrow(TypeError)
   expect(() => comity(options as never)).toThrow(message)

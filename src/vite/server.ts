@@ -9,27 +9,40 @@ import { hideMailboxes, prepareMailbox } from './mailbox-folder.js'
 /** The default of `openRoom` and of `comity serve`. Neither follows Vite's `base`. */
 const path = '/signal'
 
-export function serverHooks(printCommand: boolean): Pick<Plugin, 'configureServer' | 'configurePreviewServer'> {
+interface Settings {
+  readonly printCommand: boolean
+  readonly revocable: boolean
+}
+
+export function serverHooks({
+  printCommand,
+  revocable,
+}: Settings): Pick<Plugin, 'configureServer' | 'configurePreviewServer'> {
   return {
     async configureServer({ httpServer, middlewares, config }) {
       middlewares.use(hideMailboxes)
-      if (httpServer) await attach(httpServer, config, 'dev')
+      if (httpServer) await attach(httpServer, config, 'dev', revocable)
       else if (printCommand && servesPages(config) && ruleFor(config.server) === undefined)
-        warnOfNoServer(config, 'Vite in middleware mode')
+        warnOfNoServer(config, 'Vite in middleware mode', revocable)
     },
-    configurePreviewServer: ({ httpServer, config }) => attach(httpServer, config, 'preview'),
+    configurePreviewServer: ({ httpServer, config }) => attach(httpServer, config, 'preview', revocable),
   }
 }
 
 /** The signaling server ends with the HTTP server. After a change of the config, Vite makes a new one. */
-async function attach(http: HttpServer, config: ResolvedConfig, kind: 'dev' | 'preview'): Promise<void> {
+async function attach(
+  http: HttpServer,
+  config: ResolvedConfig,
+  kind: 'dev' | 'preview',
+  revocable: boolean,
+): Promise<void> {
   const section = kind === 'dev' ? 'server' : 'preview'
   const rule = ruleFor(config[section])
   if (rule !== undefined)
     return config.logger.info(`comity: the proxy ${JSON.stringify(rule)} takes ${path}, so its target has to answer it`)
   const mailbox = { directory: await prepareMailbox(config.root, kind) }
   // With `https` it is a server for HTTP/2, which takes WebSockets over HTTP/1.1.
-  const server = await createSignalingServer({ server: http as Server, path, mailbox })
+  const server = await createSignalingServer({ server: http as Server, path, mailbox, revocable })
   guard(http, path, config, section)
   afterClose(http as Server, () =>
     server.close().catch(({ message }: Error) => config.logger.warn(`comity: ${message}`)),
