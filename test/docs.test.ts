@@ -1,39 +1,22 @@
 /** The documentation leads somewhere: its links, its paths, and the rules that the code cites. */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { readdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { root } from '../scripts/tree.js'
+import { foundIn, leadsSomewhere, linksIn } from './links.js'
 import { titledFiles } from './mutations/titles.js'
 
-const read = (file: string) => readFileSync(join(root, file), 'utf8')
-const found = (file: string, pattern: RegExp) => [...read(file).matchAll(pattern)].map((match) => match[1] ?? '')
+const found = (file: string, pattern: RegExp) => foundIn(root, file, pattern)
 const filesIn = (folder: string) =>
   readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) => join(folder, file))
 
 const folders = ['bench', 'demo', 'docs', 'examples', 'src', 'test']
 const pages = [...readdirSync(root), ...folders.flatMap(filesIn)].filter((file) => file.endsWith('.md'))
 
-function leadsSomewhere(page: string, link: string): boolean {
-  const [path, anchor] = link.split('#')
-  const file = path ? join(dirname(page), path) : page
-  if (!existsSync(join(root, file))) return false
-  const anchorOf = (heading: string) =>
-    heading
-      .toLowerCase()
-      .replace(/[^\w -]/g, '')
-      .replaceAll(' ', '-')
-  return (
-    !anchor ||
-    found(file, /^#+ (.*)$/gm)
-      .map(anchorOf)
-      .includes(anchor)
-  )
-}
-
 it('every link leads to a file and its heading', () => {
-  const links = pages.flatMap((page) => found(page, /\]\((?!https?:)([^)\s]+)\)/g).map((link) => ({ page, link })))
+  const links = linksIn(root, pages)
   expect(links).not.toEqual([])
-  expect(links.filter(({ page, link }) => !leadsSomewhere(page, link))).toEqual([])
+  expect(links.filter(({ page, link }) => !leadsSomewhere(root, page, link))).toEqual([])
 })
 
 it('every page that an error, a docstring or a comment names exists, with its heading', () => {
@@ -44,13 +27,14 @@ it('every page that an error, a docstring or a comment names exists, with its he
     .filter((file) => /\.(tsx?|m?js|html|service|conf)$/.test(file))
     .flatMap((file) => found(file, /\b(docs\/[\w/-]+\.md(?:#[\w-]+)?)/g).map((link) => ({ file, link })))
   expect(links).not.toEqual([])
-  expect(links.filter(({ link }) => !leadsSomewhere('README.md', link))).toEqual([])
+  expect(links.filter(({ link }) => !leadsSomewhere(root, 'README.md', link))).toEqual([])
 })
 
-it('every path that a page names exists', () => {
-  const paths = pages.flatMap((page) => found(page, /`((?:src|test|scripts)\/[\w./-]+)`/g))
+it('every path that a page names exists, with its heading', () => {
+  const isWritten = (path: string) => /^(bench\/results|demo\/dist)\b/.test(path)
+  const paths = pages.flatMap((page) => found(page, /`((?:src|test|scripts|bench|demo)\/[\w./#-]+)`/g))
   expect(paths).not.toEqual([])
-  expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([])
+  expect(paths.filter((path) => !isWritten(path) && !leadsSomewhere(root, 'README.md', path))).toEqual([])
 })
 
 it('docs/internals/protocol.md has every rule that the sources cite', () => {

@@ -46,11 +46,12 @@ afterAll(async () => {
 })
 
 describe('the tarball', () => {
-  it('holds the build, the starter and the papers, nothing else', () => {
+  it('holds the build, the starter, the manual, the examples and the papers, nothing else', () => {
     const papers = [
       'CHANGELOG.md',
       'LICENSE',
       'README.md',
+      'SECURITY.md',
       'deploy/comity-app-backup',
       'deploy/comity-app-backup.service',
       'deploy/comity-app-backup.timer',
@@ -61,8 +62,10 @@ describe('the tarball', () => {
       'deploy/turnserver.conf',
       'package.json',
     ]
-    expect(files.filter((file) => !/^(dist|starter)\//.test(file)).sort()).toEqual(papers)
-    expect(files.filter((file) => /\.test\.|\/test-/.test(file))).toEqual(['starter/common/src/room.test.ts'])
+    expect(files.filter((file) => !/^(dist|docs|examples|starter)\//.test(file)).sort()).toEqual(papers)
+    expect(files.filter((file) => /^(dist|starter)\/.*(\.test\.|(?<=\/)test-)/.test(file))).toEqual([
+      'starter/common/src/room.test.ts',
+    ])
   })
 
   it('has no complaint from publint', async () => {
