@@ -5,10 +5,14 @@ import { readEntries } from '../api/read.js'
 import { apiFolder, apiPages, pageOfEntry } from '../api/write.js'
 import { outFolder, pagesFolder } from '../folders.js'
 import { collectPages, writePage } from '../pages/collect.js'
+import { writeLlmsFiles } from '../pages/llms.js'
 import { markdownOptions } from '../pages/markdown.js'
 import { linksOf, readSidebar } from '../pages/sidebar.js'
 import { search } from './search.js'
 
+const title = 'Comity'
+const description =
+  'A TypeScript library for shared state, locks and turns among browsers, with one small server that cannot read their data.'
 const base = process.env['SITE_BASE'] ?? '/'
 
 const sources = collectPages()
@@ -16,10 +20,11 @@ const entries = readEntries()
 for (const [page, text] of apiPages(entries)) writePage(page, text)
 
 const sidebar = readSidebar()
-const apiSidebar = [
-  { text: 'API index', link: `/${apiFolder}/` },
-  ...entries.map((entry) => ({ text: entry.name, link: `/${apiFolder}/${pageOfEntry(entry)}` })),
-]
+const apiPart = {
+  text: 'API',
+  items: entries.map((entry) => ({ text: entry.name, link: `/${apiFolder}/${pageOfEntry(entry)}.md` })),
+}
+const apiSidebar = [{ text: 'API index', link: `/${apiFolder}/` }, ...apiPart.items]
 
 /** A link of the top bar, to the first page of a folder of `docs`. */
 function partOf(text: string, folder: string): { text: string; link: string; activeMatch: string } {
@@ -29,8 +34,8 @@ function partOf(text: string, folder: string): { text: string; link: string; act
 }
 
 export default defineConfig({
-  title: 'Comity',
-  description: 'Shared state, locks and turns for browsers, without a backend.',
+  title,
+  description,
   base,
   srcDir: pagesFolder,
   outDir: outFolder,
@@ -42,6 +47,7 @@ export default defineConfig({
   // The guide's pages are short, and their samples need the width that a list of headings would take.
   transformPageData: ({ relativePath, frontmatter }) =>
     relativePath.startsWith('guide/') ? { frontmatter: { aside: false, ...frontmatter } } : {},
+  buildEnd: () => writeLlmsFiles({ title, description, base, parts: [...sidebar, apiPart], sources }),
   themeConfig: {
     logo: '/logo.svg',
     nav: [

@@ -5,7 +5,7 @@ import MarkdownIt from 'markdown-it'
 import { root } from '../../scripts/tree.js'
 import { copyTree } from '../../src/command/trees.js'
 import { pagesFolder, publicFolder } from '../folders.js'
-import { isPicture, linksIn, placeOf, targetOf } from './links.js'
+import { isPicture, linkPaths, linksIn, placeOf, targetOf } from './links.js'
 import { fenced } from './markdown.js'
 
 /** Writes the pages and pictures for VitePress. Returns the repository's path for each page. */
@@ -38,7 +38,7 @@ export function writePage(page: string, text: string): void {
 /** A source file becomes a page with its code, and a folder a list of its files. */
 function markdownOf(path: string): string {
   const file = join(root, path)
-  if (path.endsWith('.md')) return readFileSync(file, 'utf8')
+  if (path.endsWith('.md')) return linkPaths(readFileSync(file, 'utf8'), path)
   const head = `---\nsearch: false\naside: false\n---\n\n# \`${path}\`\n\n`
   if (statSync(file).isFile()) {
     const language = /\.(tsx?|m?js|json|html|css|yml|py)$/.exec(path)?.[1] ?? 'text'

@@ -8,6 +8,7 @@ import { npmCommand } from '../../scripts/processes.js'
 import { root } from '../../scripts/tree.js'
 import { outFolder, siteFolder } from '../../site/folders.js'
 import { serveDocs } from '../../site/serve.js'
+import { leadsSomewhere, linksIn } from '../links.js'
 import { ours } from './project.js'
 import type { Tool } from './table.js'
 
@@ -81,6 +82,7 @@ async function checkSite(installed: string): Promise<void> {
     context.on('weberror', (error) => faults.push(error.error().message))
     const page = await context.newPage()
     await checkLinks(page, url)
+    await checkLlms(url)
     await checkNavigation(page)
     await checkApi(page, installed)
     await checkDemo(page)
@@ -119,7 +121,21 @@ async function checkLinks(page: Page, url: string): Promise<void> {
     }
   }
   expect(links.map(({ target }) => target)).toContain(`${url}repository/SECURITY.html`)
+  // The manual names this file only by its path.
+  expect(links.map(({ target }) => target)).toContain(`${url}repository/CONTRIBUTING.html`)
   expect(links.filter(({ target }) => !targets.has(target))).toEqual([])
+}
+
+/** `llms.txt` leads to the Markdown of every page of the folders of `docs`, and the links of those pages lead on. */
+async function checkLlms(url: string): Promise<void> {
+  const index = await (await fetch(`${url}llms.txt`)).text()
+  expect(index).toMatch(/^# Comity\n\n> .+\n\n/)
+  const listed = [...index.matchAll(/^- \[.+\]\((.+)\)$/gm)].map(([, link]) => link ?? '')
+  const pages = filesIn(join(root, 'docs')).filter((file) => /\/.*\.md$/.test(file))
+  expect(pages.filter((file) => !listed.includes(base + file))).toEqual([])
+  for (const link of listed) expect(await (await fetch(new URL(link, url))).text(), link).toMatch(/^# /m)
+  const links = linksIn(outFolder, pages)
+  expect(links.filter(({ page, link }) => !leadsSomewhere(outFolder, page, link))).toEqual([])
 }
 
 /** The sidebar has every page of the folders of `docs`, and diagrams are drawn. */
