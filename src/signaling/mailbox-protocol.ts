@@ -58,6 +58,8 @@ export const mailboxRefusals = {
   copies: 507,
   roomBoxes: 507,
   bytes: 507,
+  // A Durable Object takes no writes, as when its daily quota is spent. Up to 0.14.0 that was `bytes` too.
+  writes: 507,
 } as const
 export type RefusalName = keyof typeof mailboxRefusals
 

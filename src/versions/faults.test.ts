@@ -44,6 +44,31 @@ it('on a full server a version is refused, and old ones make room for the copy o
   expect((await done(ann.versions.export(first ?? ''))).length).toBeGreaterThan(10_000)
 })
 
+it.each([
+  ['bytes', 'kein Platz', true],
+  ['copies', "the room's boxes are full", false],
+  ['writes', 'the quota is spent', false],
+  ['bytes', "the server's storage takes no writes (Error: the quota is spent)", false],
+])('the refusal %s with the words "%s" deletes versions: %s', async (refusal, message, deletes) => {
+  const storage = new LimitedStorage()
+  const { enter, network, done } = await planOffice(storage)
+  const ann = await enter('ann')
+  for (const day of ['Monday', 'Tuesday', 'Wednesday', 'Thursday']) {
+    await ann.set('day', day)
+    await done(ann.versions.save())
+  }
+  await network.advance(minute)
+  const before = (await ann.list()).length
+  const [roomBox] = storage.boxes.keys()
+  const put = storage.put.bind(storage)
+  storage.put = (box, ...more) =>
+    box === roomBox ? Promise.reject(new MailboxError('limit', message, { refusal })) : put(box, ...more)
+  await ann.set('day', 'Friday')
+  await network.advance(minute)
+  expect(observeSaving(ann.room).current.error).toMatchObject({ refusal })
+  expect((await ann.list()).length < before).toBe(deletes)
+})
+
 it('a torn version is named and left out, and the others open', async () => {
   const storage = new LimitedStorage()
   const { makeMistake, enter, errors, done } = await planOffice(storage)

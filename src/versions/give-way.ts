@@ -1,14 +1,20 @@
 /** On a full server, old versions make room for the room's own copy. */
 
+import type { MailboxError } from '../mailbox/error.js'
 import type { Timer } from '../shared/instant.js'
 import type { FilerParts } from './filer.js'
 import { mailboxOf } from './room-saving.js'
 import { spareOf } from './thin.js'
 
-/** The server's words when it has no space. Its other limits pass by themselves, and no deletion would help. */
-const noSpace = /\b(are|nearly) full\b/
+/** The words of a Durable Object up to 0.14.0 whose quota of writes is spent. It names that refusal `bytes` too. */
+const earlierSpentQuota = 'storage takes no writes'
 /** The time between two deletions, ms: the mailbox has tried its copy again by then. */
 const lookEvery = 35_000
+
+/** The server's other limits pass by themselves, and no deletion would help. */
+function saysNoSpace(error: Error): boolean {
+  return (error as MailboxError).refusal === 'bytes' && !error.message.includes(earlierSpentQuota)
+}
 
 /** Works until the page leaves the room. */
 export function giveWay({ peer: { connection }, shelf, room, inTurn, onError }: FilerParts): void {
@@ -24,7 +30,7 @@ export function giveWay({ peer: { connection }, shelf, room, inTurn, onError }: 
 
   function look(): void {
     const { error } = saving.current
-    if (timer || connection.ended || !error || Object(error).reason !== 'limit' || !noSpace.test(error.message)) return
+    if (timer || connection.ended || !error || !saysNoSpace(error)) return
     inTurn(() => deleteSome(error)).catch(onError)
     timer = connection.clock.after(lookEvery, () => {
       timer = undefined

@@ -1,5 +1,6 @@
 /** The HTTP format of mailboxes, between the page of a release and today's server, and the reverse. */
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { askForPass } from '../../src/mailbox/pass.js'
 import { createToken, requireToken } from '../../src/signaling/index.js'
 import { newFolder } from '../../src/signaling/mailbox/test-mailbox.js'
 import { isDue, isInHistory, releasesFrom } from './builds.js'
@@ -10,6 +11,17 @@ const key = 'a key that is long enough for the tokens of this test'
 
 describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))('[X5] release %s', (release) => {
   let loaded: Promise<ServerCode> | undefined
+
+  it("as the server has no passes by default, and names its fullness as today's does", async () => {
+    loaded ??= loadServerCode(release)
+    const mailbox = { directory: newFolder(), limits: { bytes: 1 } }
+    const server = await (await loaded).createSignalingServer({ host: '127.0.0.1', port: 0, mailbox })
+    onTestFinished(() => server.close())
+    const { url } = server
+    expect(await askForPass({ url, room: '1'.repeat(32), token: '', next: null })).toBe('unsupported')
+    const storage = todaysServers.httpStorage({ url, address: openRoom })
+    await expect(put(storage, copyOf('first'))).rejects.toMatchObject({ reason: 'limit', refusal: 'bytes' })
+  })
 
   it.each(['page', 'server'])("as the %s stores, replaces and is refused beside today's code", async (side) => {
     loaded ??= loadServerCode(release)
