@@ -4,7 +4,7 @@
  */
 import { dayMs, type Limits } from '../signaling/mailbox/limits.js'
 import { MailboxRefusal } from '../signaling/mailbox/refusal.js'
-import { type BoxStore, unusedLine } from '../signaling/mailbox/store.js'
+import { type BoxStore, passPrefix, prefixLength, unusedLine } from '../signaling/mailbox/store.js'
 import { SqlDays } from './days.js'
 import type { ObjectStorage } from './platform.js'
 
@@ -27,10 +27,15 @@ export class SqlBoxes implements BoxStore {
   readonly days: SqlDays
   readonly #storage: ObjectStorage
   readonly #unusedMs: number
+  readonly #deletedId: string | undefined
   #hasTables = false
 
-  /** Runs no statement, so that an object with a spent quota still starts. */
-  constructor(storage: ObjectStorage, { unusedMs, addressBytesPerDay }: Limits) {
+  /**
+   * Runs no statement, so that an object with a spent quota still starts. In a server with passes, `deletedId` is the
+   * copy that marks a deleted room, and the daily clean-up deletes the boxes that such a room has left.
+   */
+  constructor(storage: ObjectStorage, { unusedMs, addressBytesPerDay }: Limits, deletedId?: string) {
+    this.#deletedId = deletedId
     this.days = new SqlDays(storage, addressBytesPerDay)
     this.#storage = storage
     this.#unusedMs = unusedMs
@@ -68,7 +73,7 @@ export class SqlBoxes implements BoxStore {
       this.#write(box, id, bytes, replaces)
     } catch (error) {
       // The page may read the runtime's words: they name the spent quota, and have no path or credential.
-      throw new MailboxRefusal('bytes', `the server's storage takes no writes (${error})`)
+      throw new MailboxRefusal('writes', `the server's storage takes no writes (${error})`)
     }
   }
 
@@ -128,13 +133,21 @@ export class SqlBoxes implements BoxStore {
     if (now - Number(this.readNote('expiredAt')) < everyMs) return
     this.writeNote('expiredAt', String(now))
     const unused = this.#deleteWhere(
-      'usedAt < ? AND box != ? LIMIT ?',
+      `usedAt < ? AND box != ? AND box NOT LIKE '${passPrefix}%' LIMIT ?`,
       now - this.#unusedMs - everyMs,
       ownBox,
       expiringMax,
     )
     for (const { box } of unused) console.warn(`comity signaling: ${unusedLine(box, this.#unusedMs)}`)
     this.days.expire(now)
+    this.#finishDeletions()
+  }
+
+  #finishDeletions(): void {
+    if (this.#deletedId === undefined) return
+    const marked = `SELECT substr(box, ${prefixLength + 1}) FROM boxes WHERE box > ? AND box < ? AND instr(copies, ?)`
+    const condition = `substr(box, 1, ${prefixLength}) IN (${marked}) LIMIT ?`
+    this.#deleteWhere(condition, passPrefix, `${passPrefix}g`, this.#deletedId, expiringMax)
   }
 
   /** Returns the deleted rows. */

@@ -21,6 +21,8 @@ it.each([
   ['origins', { origins: 'https://*.example.org' }],
   ['origins', { origins: ['example.org'] }],
   ['authorize', { authorize: 'key' }],
+  ['revocable', { revocable: 1 }],
+  ['revocable', { revocable: true, authorize: () => true }],
   ['iceServers', { iceServers: [{ urls: 'example.org' }] }],
   ['limits.rooms', { limits: { rooms: 0 } }],
   ['mailbox.directory', { mailbox: { directory: 'boxes' } }],

@@ -9,6 +9,7 @@ import type { Authorize, IceServer } from '../signaling/public.js'
 import { IceOffer } from '../signaling/server/ice.js'
 import { completeLimits, type SignalingLimits } from '../signaling/server/limits.js'
 import { allowOrigins } from '../signaling/server/origins.js'
+import { checkRevocable } from '../signaling/server/revocable.js'
 
 export interface ServerObjectOptions {
   /** The origins whose pages may connect, beside the Worker's own, as in `https://ada.github.io`. Default: none. */
@@ -20,6 +21,8 @@ export interface ServerObjectOptions {
   limits?: Partial<SignalingLimits>
   /** Two defaults differ from Node's: `bytes` is 900 MB, and `transferBytes` is 20 MiB. */
   mailbox?: { limits?: MailboxLimits }
+  /** True lets each member of a private room replace its link, or delete it for everyone. Excludes `authorize`. Default: false. */
+  revocable?: boolean
 }
 
 export interface Settings {
@@ -28,6 +31,7 @@ export interface Settings {
   readonly ice: IceOffer
   readonly limits: SignalingLimits
   readonly mailboxLimits: Limits
+  readonly revocable: boolean
 }
 
 const mailboxDefaults: Limits = {
@@ -40,12 +44,13 @@ const mailboxDefaults: Limits = {
 
 /** Throws TypeError or RangeError, with the name of the option. */
 export function readOptions(options: ServerObjectOptions): Settings {
-  checkNames('options', options, ['origins', 'authorize', 'iceServers', 'limits', 'mailbox'])
+  checkNames('options', options, ['origins', 'authorize', 'iceServers', 'limits', 'mailbox', 'revocable'])
   const { origins = [], authorize, iceServers = [], mailbox = {} } = options
   checkNames('mailbox', mailbox, ['limits'])
   if (!Array.isArray(origins)) throw new TypeError(`origins: expected an array, got ${typeof origins}`)
   if (authorize !== undefined && typeof authorize !== 'function')
     throw new TypeError(`authorize: expected a function, got ${typeof authorize}`)
+  checkRevocable(options, true)
   const limits = completeLimits(options.limits)
   return {
     allowsOrigin: allowOrigins(origins),
@@ -53,6 +58,7 @@ export function readOptions(options: ServerObjectOptions): Settings {
     ice: new IceOffer(iceServers, undefined, limits.turnCredentialMs),
     limits,
     mailboxLimits: completeMailboxLimits(mailbox.limits, mailboxDefaults),
+    revocable: options.revocable === true,
   }
 }
 

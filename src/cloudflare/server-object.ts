@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { addressKey } from '../signaling/address.js'
 import { MailboxHandler, type MailboxRequest } from '../signaling/mailbox/handler.js'
+import { deletedIdOf, type PassHost } from '../signaling/mailbox/passes.js'
 import { prefixOf, type Sha256 } from '../signaling/mailbox/store.js'
 import { admitToMailbox } from '../signaling/server/mailbox-access.js'
 import { nameOrigin } from '../signaling/server/origins.js'
@@ -50,13 +51,18 @@ class ServerObject implements Fetcher {
 
   constructor(storage: ObjectStorage, settings: Settings) {
     this.#settings = settings
-    this.#boxes = new SqlBoxes(storage, settings.mailboxLimits)
+    this.#boxes = new SqlBoxes(storage, settings.mailboxLimits, settings.revocable ? deletedIdOf(sha256) : undefined)
+    const passHost: PassHost = {
+      sendAway: (room, fits) => this.#service?.sendAway(room, fits),
+      erase: (prefix) => this.#boxes.delete(prefix),
+    }
     this.#mailboxes = new MailboxHandler({
       store: this.#boxes,
       days: this.#boxes.days,
       limits: settings.mailboxLimits,
       sha256,
       admit: (request, room) => admitToMailbox({ users: null, keeper: null }, settings.authorize, request, room),
+      passHost: settings.revocable ? passHost : undefined,
       onProblem: (line) => console.warn(`comity signaling: ${line}`),
     })
   }
@@ -88,9 +94,10 @@ class ServerObject implements Fetcher {
   }
 
   #connect({ foreignOrigin, ...handshake }: Client): Response {
-    this.#service ??= startSignaling(this.#boxes, this.#settings, () => {
+    const onEnd = (): void => {
       this.#service = null
-    })
+    }
+    this.#service ??= startSignaling(this.#boxes, this.#settings, onEnd, this.#mailboxes.passes)
     const { 0: webSocket, 1: ownEnd } = new WebSocketPair()
     const socket = new WorkerSocket(ownEnd, this.#settings.limits)
     const refusal =

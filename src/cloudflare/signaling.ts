@@ -1,5 +1,6 @@
 /** One run of the signaling service, from an object's first socket until it has neither sockets nor rooms. */
 import { TokenBucket } from '../signaling/bucket.js'
+import type { Passes } from '../signaling/mailbox/passes.js'
 import { settleMsDefault } from '../signaling/protocol.js'
 import { attendeesOf } from '../signaling/rooms/attendance.js'
 import { MemoryBackend } from '../signaling/rooms/memory-backend.js'
@@ -22,7 +23,7 @@ const staleAfterMs = renewEveryMs + 60_000
 type Notes = Pick<SqlBoxes, 'readNote' | 'writeNote'>
 
 /** Calls `onEnd` when the run has ended itself. Any timer would keep the object in memory, which Cloudflare bills. */
-export function startSignaling(boxes: Notes, settings: Settings, onEnd: () => void): SignalingService {
+export function startSignaling(boxes: Notes, settings: Settings, onEnd: () => void, passes?: Passes): SignalingService {
   const { limits, authorize } = settings
   const note = new RoomsNote(boxes)
   const saved = note.read()
@@ -39,6 +40,7 @@ export function startSignaling(boxes: Notes, settings: Settings, onEnd: () => vo
     limits,
     backend,
     authorize,
+    passes,
     relays: true,
     ice: () => (servers.length > 0 ? { servers } : null),
   })

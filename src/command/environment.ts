@@ -6,7 +6,17 @@ import { existsSync } from 'node:fs'
 import process from 'node:process'
 
 /** Not `COMITY_TOKEN_KEY`: tokens and other servers may rely on its whole text, so `key-file.ts` only warns. */
-const texts = ['PORT', 'HOST', 'ORIGINS', 'TRUST_PROXY', 'STUN', 'ICE_SERVERS', 'COMITY_REDIS_URL', 'COMITY_SECRET']
+const texts = [
+  'COMITY_REVOCABLE',
+  'PORT',
+  'HOST',
+  'ORIGINS',
+  'TRUST_PROXY',
+  'STUN',
+  'ICE_SERVERS',
+  'COMITY_REDIS_URL',
+  'COMITY_SECRET',
+]
 const paths = ['COMITY_MAILBOX', 'STATE_FILE', 'TURN_SECRET_FILE']
 
 /**

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { askForPass } from '../mailbox/pass.js'
 import { Bench, within } from '../signaling/test-kit.js'
 import { buildProgram, type Program } from './test-program.js'
 
@@ -36,6 +37,30 @@ describe('comity signal', () => {
       expect(cli.output.stdout.split('\n')).toHaveLength(2)
     },
   )
+
+  it.each<[Record<string, string>, string[], string]>([
+    [{}, ['--revocable'], 'none'],
+    [{ COMITY_REVOCABLE: '"1"\r' }, [], 'none'],
+    [{ COMITY_REVOCABLE: '0' }, [], 'unsupported'],
+  ])('with %j and %j, the state of a pass is %s', async (environment, args, state) => {
+    const cli = run(
+      { PORT: '0', HOST: '127.0.0.1', COMITY_MAILBOX: join(program.folder, 'passes'), ...environment },
+      args,
+    )
+    await cli.firstLine()
+    expect(await askForPass({ url: cli.output.stdout.trim(), room: '1'.repeat(32), token: '' })).toBe(state)
+  })
+
+  it.each<[string, Record<string, string>, string[]]>([
+    ['--revocable: expected --mailbox', {}, ['--revocable']],
+    ['--revocable: expected no --keep', {}, ['--revocable', '--keep', 'unused']],
+    ['--revocable: expected no --token-key-file', { COMITY_TOKEN_KEY: 'k'.repeat(32) }, ['--revocable']],
+    ['COMITY_REVOCABLE: expected no --redis', { COMITY_REVOCABLE: 'true' }, ['--redis', 'redis://127.0.0.1:1']],
+    ['COMITY_REVOCABLE: expected 1 or 0', { COMITY_REVOCABLE: 'maybe' }, []],
+  ])('exits with 1 and says %s', async (message, environment, args) => {
+    const cli = run({ PORT: '0', HOST: '127.0.0.1', ...environment }, args)
+    expect([await cli.exited(), cli.output.stderr]).toEqual([1, expect.stringContaining(message)])
+  })
 
   it('exits with 1 and says so when the port is taken', async () => {
     const { url } = await bench.server()

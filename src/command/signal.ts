@@ -18,7 +18,7 @@ import { prepareDefaultState, type ServerCommand } from './default-state.js'
 import { readEnvironment } from './environment.js'
 import { keepFlags, keepHelp, readKeep } from './keep-flags.js'
 import { readKeyFile, readTokenKey } from './key-file.js'
-import { mailboxFlags, mailboxHelp, readMailbox } from './mailbox-flags.js'
+import { mailboxFlags, mailboxHelp, readMailbox, readRevocable } from './mailbox-flags.js'
 import { readFlags, UsageError } from './mistake.js'
 
 /**
@@ -113,10 +113,12 @@ export async function readServerOptions(
 ): Promise<SignalingServerOptions> {
   // The server outlives the reader of its log.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
-  const { stateFile: namedFile, ...options } = readOptions(given, readEnvironment(), warn)
+  const environment = readEnvironment()
+  const { stateFile: namedFile, ...options } = readOptions(given, environment, warn)
   const stateFile = options.redis ? '' : (namedFile ?? (await prepareDefaultState(command, options.port, warn)))
   return {
     ...options,
+    ...readRevocable(given, environment, options),
     ...(await readKeep(given, options, warn)),
     ...(stateFile ? { stateFile } : {}),
     onRefusedOrigin: createReporter(warn),

@@ -1,8 +1,11 @@
 /** Guests in browsers of their own, and the members that serve them. */
+import { createHash } from 'node:crypto'
 import type { BrowserContext, Page } from '@playwright/test'
 import { findFirefox } from '../../scripts/firefox.js'
-import type { InviteOptions } from '../../src/guests/index.js'
-import { visit } from '../../src/node/index.js'
+import { guestAddress, type InviteOptions } from '../../src/guests/index.js'
+import { httpStorage } from '../../src/mailbox/http.js'
+import { askForPass } from '../../src/mailbox/pass.js'
+import { roomAddress, visit } from '../../src/node/index.js'
 import { startRelay } from '../../src/nostr/test-relay.js'
 import { newSecret } from '../../src/shared/secret.js'
 import { createSignalingServer, type SignalingServer } from '../../src/signaling/index.js'
@@ -14,6 +17,7 @@ const path = '/test/browser/pages/guests.html'
 
 interface Stage {
   readonly server: SignalingServer
+  readonly secret: string
   member(meeting?: Partial<Meeting>): Promise<Page>
   /** `prepare` runs in the page before its scripts. */
   guest(ticket: string, meeting?: Partial<Meeting>, prepare?: () => void): Promise<Page>
@@ -34,6 +38,7 @@ const test = base.extend<{ stage: Stage }>({
     }
     await use({
       server,
+      secret,
       async member(meeting) {
         const page = await open()
         await page.evaluate(([secret, meeting]) => window.serve(secret, meeting), [
@@ -95,6 +100,32 @@ test('[U1] a second browser follows each change without a worker or a server, un
     .poll(() => eve.evaluate(() => [window.stage.table.status, ...window.stage.errors]))
     .toEqual(['failed', 'TicketError revoked'])
   await expect(eve).toHaveTitle('Final')
+})
+
+test("[U5] a member with a replaced link serves guests, also after one of them has locked the guests' address", async ({
+  stage,
+}) => {
+  const directory = test.info().outputPath('mailbox')
+  const server = await createSignalingServer({ port: 0, host: '127.0.0.1', mailbox: { directory }, revocable: true })
+  const [url, pass, guestPass] = [server.url, 'a'.repeat(32), 'b'.repeat(32)]
+  expect(await askForPass({ url, room: await roomAddress('minutes', stage.secret), token: '', next: pass })).toBe(
+    'fits',
+  )
+  const ann = await stage.member({ signaling: url, pass })
+  const ticket = await invite(ann)
+  await setTitle(ann, 'Draft')
+  const address = await guestAddress(ticket)
+  const bytes = new Uint8Array(1)
+  await httpStorage({ url, address }).put('b'.repeat(32), createHash('sha256').update(bytes).digest('hex'), bytes, [])
+  for (const [token, next] of [
+    ['', guestPass],
+    [guestPass, null],
+  ] as const) {
+    expect(await askForPass({ url, room: address, token, next })).toBe('fits')
+    await expect(await stage.guest(ticket, { signaling: url })).toHaveTitle('Draft')
+  }
+  expect(await ann.evaluate(() => window.stage.errors)).toEqual([])
+  await server.close()
 })
 
 test('[U8] a reader and an author have the text and the cursors, also after their member has closed or crashed', async ({

@@ -3,18 +3,22 @@
 import { join } from 'node:path'
 import { freePort } from '../../scripts/port.js'
 import { newFolder, start } from '../../src/signaling/mailbox/test-mailbox.js'
-import { itServes } from './table.js'
+import { itHasPasses } from './passes.js'
+import { itServes, type Start } from './table.js'
 
-itServes(async (given) => {
+const startNode: Start = async (given) => {
   const folder = newFolder()
   const mailbox = { ...given?.mailbox, directory: join(folder, 'boxes') }
   const options = { ...given, mailbox, stateFile: join(folder, 'rooms.json'), path: '/signal', trustProxy: true }
   const port = await freePort()
-  const server = await start({ settleMs: 0, ...options, port })
+  let server = await start({ settleMs: 0, ...options, port })
   const { url } = server
-  const restart = async (): Promise<void> => {
+  const restart = async (changed = {}): Promise<void> => {
     await server.close()
-    await start({ ...options, port })
+    server = await start({ ...options, ...changed, port })
   }
   return { url, restart }
-})
+}
+
+itServes(startNode)
+itHasPasses(startNode)

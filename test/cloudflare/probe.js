@@ -11,7 +11,13 @@ const types = {
   png: 'image/png',
   webmanifest: 'application/json',
 }
-const refusals = { nothing: /^$/, lastWrite: /^REPLACE INTO boxes/, writes: /^(?!SELECT)/, all: /^/ }
+const refusals = {
+  nothing: /^$/,
+  lastWrite: /^REPLACE INTO boxes/,
+  deletes: /^DELETE/,
+  writes: /^(?!SELECT)/,
+  all: /^/,
+}
 let refused = 'nothing'
 
 for (const kind of ['Timeout', 'Interval']) {
@@ -34,6 +40,11 @@ const { accept } = WebSocket.prototype
 WebSocket.prototype.accept = function () {
   this.addEventListener('message', () => void counts.messages++)
   accept.call(this)
+}
+
+function passDay() {
+  const { now } = Date
+  Date.now = () => now() + 86_400_000
 }
 
 function exec(sql, query, values) {
@@ -77,6 +88,7 @@ export default {
     const { pathname, searchParams } = new URL(request.url)
     if (pathname.startsWith('/probe/')) {
       if (pathname === '/probe/reset') await Promise.allSettled([env.COMITY.getByName('app').fetch(request)])
+      if (pathname === '/probe/pass-day') passDay()
       if (pathname === '/probe/refuse') refused = searchParams.get('what')
       return Response.json({ ...counts, timers: timers.size })
     }

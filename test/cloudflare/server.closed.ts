@@ -1,26 +1,92 @@
 /** The table on workerd, and what only the Durable Object has to do. */
 import { afterEach, describe, expect, it } from 'vitest'
+import { askForPass } from '../../src/mailbox/pass.js'
 import { box, type Copy, copyOf, put, sha256 } from '../../src/signaling/mailbox/test-mailbox.js'
 import { headLine } from '../../src/signaling/mailbox-protocol.js'
 import { writePacket } from '../../src/signaling/packet.js'
-import { Bench } from '../../src/signaling/test-kit.js'
+import { Bench, enterMessage } from '../../src/signaling/test-kit.js'
 import { isThorough } from '../thorough.js'
 import { expectNoTimer, startWorkerd } from './kit.js'
-import { itServes, largest, mailboxUrl, randomCopy, storageAt } from './table.js'
+import { itHasPasses } from './passes.js'
+import { itServes, largest, mailboxUrl, randomCopy, type Start, storageAt } from './table.js'
 
 const bench = new Bench()
 afterEach(() => bench.dispose())
 const [one, two] = [copyOf('one'), copyOf('two')]
 
-describe('the table', () =>
-  itServes(async (options = {}) => {
-    const workerd = await startWorkerd({ options })
-    const restart = async (): Promise<void> => {
+const start: Start = async (options = {}) => {
+  const workerd = await startWorkerd({ options })
+  const restart = async (changed = {}): Promise<void> => {
+    await workerd.kill()
+    workerd.setOptions({ ...options, ...changed })
+    await workerd.start()
+  }
+  return { url: workerd.url, restart }
+}
+
+describe('the table', () => itServes(start))
+
+describe('passes', () => {
+  const [room, otherRoom, pass] = ['1'.repeat(32), '2'.repeat(32), 'a'.repeat(32)]
+  itHasPasses(start)
+
+  it('outlast unused boxes, and cost a visit no written row', async () => {
+    const workerd = await startWorkerd({ options: { mailbox: { limits: { unusedMs: 300 } } } })
+    const { url } = workerd
+    await askForPass({ url, room, token: '', next: pass })
+    await put(storageAt(url, otherRoom), one)
+    const lookForCopy = () =>
+      storageAt(url)
+        .list(box)
+        .then(() => storageAt(url, otherRoom).get(box, one.id))
+    await expect.poll(lookForCopy, { timeout: 20_000 }).toBeUndefined()
+    await workerd.reset()
+    const { rowsWritten } = await workerd.counts()
+    expect(await askForPass({ url, room, token: '' })).toBe('replaced')
+    expect(await workerd.counts()).toMatchObject({ rowsWritten, timers: 0 })
+  })
+
+  it('the clean-up finishes a deletion that has ended after its mark, and spares a replaced room', async () => {
+    const workerd = await startWorkerd()
+    const { url } = workerd
+    for (const address of [room, otherRoom]) await put(storageAt(url, address), one)
+    await askForPass({ url, room: otherRoom, token: '', next: pass })
+    await workerd.refuse('deletes')
+    await expect(askForPass({ url, room, token: '', next: null })).rejects.toMatchObject({ reason: 'unreachable' })
+    const restartWith = async (options: object): Promise<void> => {
       await workerd.kill()
+      workerd.setOptions(options)
       await workerd.start()
+      await expect.poll(() => storageAt(url).list(box), { timeout: 10_000 }).toEqual([])
     }
-    return { url: workerd.url, restart }
-  }))
+    await restartWith({ revocable: false })
+    expect(await storageAt(url, room).list(box)).toEqual([one.id])
+    await restartWith({ revocable: true })
+    await workerd.passDay()
+    await storageAt(url).list(box)
+    await restartWith({ revocable: false })
+    expect([await storageAt(url, room).list(box), await storageAt(url, otherRoom).list(box)]).toEqual([[], [one.id]])
+  })
+
+  it('a storage that cannot be read admits no page to a private room, and one that takes no writes changes no pass', async () => {
+    const workerd = await startWorkerd()
+    const { url } = workerd
+    await askForPass({ url, room, token: '', next: pass })
+    await workerd.refuse('writes')
+    await expect(askForPass({ url, room, token: pass, next: null })).rejects.toMatchObject({
+      reason: 'limit',
+      refusal: 'writes',
+    })
+    await bench.entered(url, room, 'ada', { token: pass })
+    await workerd.refuse('all')
+    await workerd.reset()
+    const removed = await bench.raw(url)
+    removed.send(enterMessage(room, 'removed'))
+    expect(await removed.take('error')).toMatchObject({ code: 'server-error' })
+    await workerd.refuse('nothing')
+    await bench.entered(url, room, 'ada', { token: pass })
+  })
+})
 
 it("lets in only its own origin by default, and names the app's STUN server", async () => {
   const { url, origin } = await startWorkerd()

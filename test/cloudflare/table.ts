@@ -18,8 +18,10 @@ import { pingFrame } from '../../src/signaling/stream-frame.js'
 import { Bench, enterMessage, type RawClient } from '../../src/signaling/test-kit.js'
 import { startProxy } from './proxy.js'
 
-/** Starts a server that ends with the test. After `restart` it has the same URL and disk. */
-export type Start = (options?: ServerObjectOptions) => Promise<{ url: string; restart(): Promise<void> }>
+/** Starts a server that ends with the test. After `restart` it has the same URL and disk, and the `changed` options. */
+export type Start = (
+  options?: ServerObjectOptions,
+) => Promise<{ url: string; restart(changed?: Pick<ServerObjectOptions, 'revocable'>): Promise<void> }>
 
 /** The default of the limit `copyBytes`. */
 export const largest: number = 8 * 2 ** 20

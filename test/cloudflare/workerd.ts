@@ -15,7 +15,7 @@ export type Counts = Record<'requests' | 'messages' | 'rowsWritten' | 'rowsRead'
 export interface WorkerdOptions {
   /** The folder of the app that has `wrangler.jsonc` and `bundle`. Default: the app itself. */
   readonly project?: string
-  /** Options that are added to the bundle's call of `createServerObject`. */
+  /** Options that are added to the bundle's call of `createServerObject`, or replace its own. */
   readonly options?: object
   /** The secret `TOKEN_KEY`. */
   readonly key?: string
@@ -26,17 +26,15 @@ export class Workerd {
   /** What the runtime has printed. */
   log = ''
   readonly #folder = mkdtempSync(inApp('.workerd-'))
+  readonly #bundle: string
   #port = 0
   #child: ChildProcess | null = null
 
   constructor({ project = '.', options = {}, key = '', compatibilityDate }: WorkerdOptions = {}) {
     const settings = JSON.parse(readFileSync(inApp(project, 'wrangler.jsonc'), 'utf8'))
     const [{ name, class_name }] = settings.durable_objects.bindings
-    const bundle = readFileSync(inApp(project, 'bundle/worker.js'), 'utf8')
-    writeFileSync(
-      join(this.#folder, 'worker.js'),
-      bundle.replace('= createServerObject({', `$& ...${JSON.stringify(options)},`),
-    )
+    this.#bundle = readFileSync(inApp(project, 'bundle/worker.js'), 'utf8')
+    this.setOptions(options)
     copyFileSync(join(import.meta.dirname, 'probe.js'), join(this.#folder, 'probe.js'))
     mkdirSync(join(this.#folder, 'storage'))
     writeFileSync(
@@ -63,6 +61,12 @@ export class Workerd {
         ],
       );`,
     )
+  }
+
+  /** Replaces the `options` of the constructor, from the next `start` on. */
+  setOptions(options: object): void {
+    const call = `= ((own) => createServerObject({ ...own, ...${JSON.stringify(options)} }))({`
+    writeFileSync(join(this.#folder, 'worker.js'), this.#bundle.replace('= createServerObject({', call))
   }
 
   get origin(): string {
@@ -107,8 +111,13 @@ export class Workerd {
     await this.#probe('reset')
   }
 
+  /** Sets the object's date a day ahead, until the process ends. */
+  async passDay(): Promise<void> {
+    await this.#probe('pass-day')
+  }
+
   /** Chooses the SQL statements that throw. `lastWrite` is the one that ends a `put`. */
-  async refuse(what: 'nothing' | 'lastWrite' | 'writes' | 'all'): Promise<void> {
+  async refuse(what: 'nothing' | 'lastWrite' | 'deletes' | 'writes' | 'all'): Promise<void> {
     await this.#probe(`refuse?what=${what}`)
   }
 

@@ -265,6 +265,11 @@ export async function hasBoxes(path: string): Promise<boolean> {
   return (await nodeDisk.names(path).catch(() => [])).some(isName)
 }
 
+/** Whether a server with passes has stored any in the directory. False also if it is missing or cannot be read. */
+export async function hasPasses(path: string): Promise<boolean> {
+  return (await nodeDisk.names(path).catch(() => [])).some((name) => isName(name) && name.startsWith(passPrefix))
+}
+
 function spaceOf(sizes: ReadonlyMap<string, number> | undefined): number {
   if (!sizes?.size) return 0
   const folderAndOrder = sizes.size > 1 ? 2 * blockBytes : blockBytes

@@ -172,7 +172,7 @@ export class MailboxHandler {
   /** The text of a store's error stays on the server, since it may have a path or a credential. */
   #refusalOf(error: unknown): MailboxRefusal {
     if (error instanceof MailboxRefusal) {
-      if (error.refused === 'bytes') this.#report(error.message)
+      if (error.refused === 'bytes' || error.refused === 'writes') this.#report(error.message)
       return error
     }
     this.#report(`the storage of mailboxes has failed: ${error instanceof Error ? error.message : typeof error}`)

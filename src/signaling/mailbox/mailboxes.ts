@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { SignalingMetrics } from '../public.js'
-import { DirectoryStore } from './directory.js'
+import { DirectoryStore, hasPasses } from './directory.js'
 import { answerOf, MailboxHandler, type MailboxHandlerOptions, type MailboxRequest } from './handler.js'
 import { completeMailboxLimits } from './limits.js'
 import { readerOf, sendAnswer } from './node-http.js'
@@ -93,6 +93,14 @@ export class Mailboxes {
     await closed
     answer.end()
   }
+}
+
+/** Warns if the directory has passes, for a server that starts without `revocable`. */
+export async function warnOfIgnoredPasses(directory: string): Promise<void> {
+  if (!(await hasPasses(directory))) return
+  onProblem(
+    `members have replaced links or deleted rooms in ${directory}. Without --revocable or revocable: true, the old links work again, and pages can fill the deleted rooms`,
+  )
 }
 
 /** The answer of a server without mailboxes. A page of another origin could not read a plain 426. */

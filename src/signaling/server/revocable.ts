@@ -8,8 +8,9 @@ interface Given {
   readonly redis?: unknown
 }
 
-const conflicts = {
-  authorize: "a page's token is the room's pass then: let your own authorize refuse a person instead",
+/** Why `revocable` excludes each of these options. */
+export const revocableConflicts = {
+  authorize: "a page has one token, and the room's pass would take its place",
   keep: "a member's deletion would leave the keeper's copy",
   redis: 'the other processes would not learn of a new pass',
 } as const
@@ -20,7 +21,8 @@ export function checkRevocable(options: Given, hasOwnStore: boolean): void {
   if (typeof revocable !== 'boolean') throw new TypeError(`revocable: expected a boolean, got ${typeof revocable}`)
   if (!revocable) return
   for (const name of ['authorize', 'keep', 'redis'] as const)
-    if (options[name] !== undefined) throw new TypeError(`revocable: expected no ${name}, since ${conflicts[name]}`)
+    if (options[name] !== undefined)
+      throw new TypeError(`revocable: expected no ${name}, since ${revocableConflicts[name]}`)
   if (!hasOwnStore)
     throw new TypeError('revocable: expected mailbox.directory beside it, where the server stores the passes of rooms')
 }

@@ -12,7 +12,7 @@ import type { Duplex } from 'node:stream'
 import { isMainThread } from 'node:worker_threads'
 import { WebSocketServer } from 'ws'
 import { addressKey } from '../address.js'
-import { Mailboxes, refuseWithoutMailboxes } from '../mailbox/mailboxes.js'
+import { Mailboxes, refuseWithoutMailboxes, warnOfIgnoredPasses } from '../mailbox/mailboxes.js'
 import { interceptRequests } from '../mailbox/node-http.js'
 import { checkMailboxOptions, type MailboxOptions } from '../mailbox/options.js'
 import { isMailboxUrl } from '../mailbox-protocol.js'
@@ -236,6 +236,7 @@ export async function startServer(given: SignalingServerOptions, site: Site | nu
     'the directory of the keeper': options.keep?.directory,
     'the state file': given.stateFile,
   })
+  if (options.mailbox?.directory && !options.revocable) await warnOfIgnoredPasses(options.mailbox.directory)
   if (options.keep !== undefined && !isMainThread) {
     const cause = 'a keeper in a worker thread has no WebRTC'
     if (options.relay === false) throw new TypeError(`keep: expected the relay or the main thread, since ${cause}`)

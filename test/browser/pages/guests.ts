@@ -12,6 +12,8 @@ export interface Meeting {
   /** `signaling` is the URL of a Nostr relay. */
   readonly isNostr?: boolean
   readonly serverRelay?: boolean
+  /** A member's `token`. */
+  readonly pass?: string
 }
 
 declare global {
@@ -24,9 +26,10 @@ declare global {
 
 const stage = { waits: [], errors: [] } as unknown as Window['stage']
 const onError = (error: Error): unknown => stage.errors.push(`${error.name} ${Reflect.get(error, 'reason')}`)
-const optionsOf = ({ signaling, isNostr, serverRelay = true }: Meeting) => ({
+const optionsOf = ({ signaling, isNostr, serverRelay = true, pass }: Meeting) => ({
   signaling: isNostr ? nostr({ relays: [signaling] }) : signaling,
   serverRelay,
+  ...(pass && { token: () => pass }),
 })
 
 function showEditor(provider: ComityProvider | GuestProvider, name: string, isEditable: boolean): void {
