@@ -13,7 +13,10 @@ export const headEnd = 10
 /** The slowest upload that both sides wait for, in bytes per ms. 5 KB/s is a poor mobile line. */
 export const uploadBytesPerMsMin = 5
 
-/** One call of a `MailboxStorage`. `bytes` is the length of the copy that follows the head. */
+/**
+ * One call of a `MailboxStorage`. `box` has 32 hex digits, an id is the SHA-256 of its copy in hex, and `replaces` has up
+ * to 32 ids. `bytes` is the length of the copy that follows the head.
+ */
 export type MailboxCall =
   | { readonly type: 'list'; readonly box: string }
   | { readonly type: 'get'; readonly box: string; readonly id: string }
@@ -43,6 +46,7 @@ export type RequestHead = (MailboxCall | PassCall) & { readonly room: string; re
 /** The HTTP status of each refusal. A refusal at a limit has the name of that limit. */
 export const mailboxRefusals = {
   malformed: 400,
+  // The copy does not match its id, or is cut short.
   damaged: 400,
   origin: 403,
   unauthorized: 403,
@@ -54,6 +58,7 @@ export const mailboxRefusals = {
   addressRequests: 429,
   requests: 503,
   transferBytes: 503,
+  // The storage or a hook has failed.
   unavailable: 503,
   copies: 507,
   roomBoxes: 507,
@@ -64,7 +69,10 @@ export const mailboxRefusals = {
 export type RefusalName = keyof typeof mailboxRefusals
 
 export interface AnswerHead {
-  /** Of `list` and `put`: the box's copies, in the order of arrival. A server of 0.11.0 has no order, and none for `put`. */
+  /**
+   * Of `list` and `put`: the box's copies, in the order of arrival. A server of 0.11.0 has no order, and none for `put`.
+   * A `put` has none either if that listing has failed.
+   */
   readonly ids?: readonly string[]
   /** Of `list`: the most bytes that the server takes for a copy. */
   readonly copyBytes?: number
