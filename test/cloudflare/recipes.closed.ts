@@ -93,7 +93,7 @@ it("create writes the manual's settings with the folder's name, and keeps local 
   const read = (file: string): string => readFileSync(inApp(file), 'utf8')
   expect(JSON.parse(read('wrangler.jsonc'))).toEqual({ ...JSON.parse(settings), name: 'our-app', main: 'worker.ts' })
   expect(read('.gitignore')).toContain('.dev.vars')
-  expect(read('vite.config.ts')).toContain('comity({ printCommand: false }),')
+  expect(read('vite.config.ts')).toContain('comity({ revocable: true, printCommand: false }),')
   expect(read('tsconfig.json')).toContain('worker.ts')
 })
 

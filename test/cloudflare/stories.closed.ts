@@ -123,7 +123,8 @@ describe.runIf(isThorough)('at length', () => {
   it.each(['writes', 'all'] as const)(
     'the storage refuses %s: people work, and are told that it is not passed on',
     async (what) => {
-      const workerd = await startWorkerd()
+      // An object with passes admits no page while it cannot read them.
+      const workerd = await startWorkerd({ options: { revocable: what === 'writes' } })
       await workerd.refuse(what)
       const [ada, ben] = await people.meet(workerd.origin)
       const invitation = ada.url()
