@@ -175,6 +175,7 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
     this.#scope = scope
     this.prefix = checkPrefix(prefix)
     this.#newId = newId
+    scope.connection.queues.add(this.prefix)
     if (/[\p{L}\p{M}\p{N}]$/u.test(this.prefix))
       this.#warn(
         `hands out and deletes every key that begins so, such as "${prefix}Settings". End the prefix with "/".`,

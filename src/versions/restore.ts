@@ -2,37 +2,18 @@
 import { peerOf } from '../client/entry-peer.js'
 import type { Lock } from '../client/locks/lock.js'
 import type { Room } from '../client/room.js'
-import type { NamedValues } from '../contract/backup.js'
 import { itemSize, transactionBytesMax, transactionOpsMax } from '../machine/store/limits.js'
 import { compareStrings } from '../shared/codec.js'
-import { isSameBytes } from '../shared/same-bytes.js'
 import { decodeValue } from '../shared/value.js'
-import { readBackup } from './state.js'
+import type { Change, Changes } from './changes.js'
 import { revert } from './yjs-revert.js'
 
-interface Change {
-  readonly name: string
-  /** The encoded values in the version and now. */
-  readonly was: Uint8Array | undefined
-  readonly is: Uint8Array | undefined
-}
-
-/** The tickets of guests have to stay revoked, and a game's keys belong to its reducer. */
-const ofLibrary = /^(comity:|reducer\/)/
 /** The most transactions under way together: far below the number that the worker lets wait. */
 const transactionsAtOnce = 1_024
 
-/** `old` and `present` are bodies of states. Rejects as the writes do, and with the loss of `lock`. */
-export async function writeBack(
-  room: Room<unknown, unknown>,
-  lock: Lock,
-  [old, present]: readonly [Uint8Array, Uint8Array],
-  only: (name: string) => boolean,
-): Promise<void> {
-  const [from, to] = [readBackup(present), readBackup(old)]
-  const [keys = [], variables = [], documents = []] = (['keys', 'variables', 'documents'] as const).map((part) =>
-    changesOf(to[part], from[part]).filter(({ name }) => (part === 'documents' || !ofLibrary.test(name)) && only(name)),
-  )
+/** Rejects as the writes do, and with the loss of `lock`. */
+export async function writeBack(room: Room<unknown, unknown>, lock: Lock, changes: Changes): Promise<void> {
+  const { keys, variables, documents } = changes
   const batches = inBatches(keys)
   for (let i = 0; i < batches.length; i += transactionsAtOnce) {
     const writes = batches.slice(i, i + transactionsAtOnce).map((batch) => {
@@ -52,16 +33,6 @@ export async function writeBack(
     const edits = revert(updateIn(was), updateIn(is))
     if (edits) await peerOf(room).documents.merge(name, [edits])
   }
-}
-
-/** Those that free space come first, so that a room that fits in the end fits on the way. */
-function changesOf(old: NamedValues = [], present: NamedValues = []): Change[] {
-  const [before, now] = [new Map(old), new Map(present)]
-  const grows = ({ was, is }: Change): number => Number((was?.length ?? 0) >= (is?.length ?? 0)) + Number(Boolean(was))
-  return [...new Set([...before.keys(), ...now.keys()])]
-    .map((name) => ({ name, was: before.get(name), is: now.get(name) }))
-    .filter(({ was, is }) => !(was && is && isSameBytes(was, is)))
-    .sort((a, b) => grows(a) - grows(b))
 }
 
 /** The keys that a transaction sets ascend, so that the tasks of a queue return in their order. */

@@ -13,10 +13,12 @@ import { serverTime } from './server-time.js'
 import type { State } from './state.js'
 import { type Entry, thin } from './thin.js'
 
-type Head = Pick<Entry, 'at' | 'user' | 'label' | 'digest' | 'size'>
+type Head = Pick<Entry, 'at' | 'user' | 'label' | 'digest' | 'size' | 'queues'>
 
 /** Sets the box and its key apart from those of the room's own copies. */
 const purpose = 'comity versions 1'
+/** The most prefixes of queues that a version names. An app may make them without bound, and each index repeats them. */
+const queuesMax = 64
 
 type Spare = ReturnType<PageMailbox['spare']>
 
@@ -27,6 +29,7 @@ export class Shelf {
   readonly #keys: Promise<BoxKeys>
   readonly #time: (box: string) => Promise<number>
   readonly #keep: number
+  readonly #ownQueues: ReadonlySet<string>
   readonly #onError: (error: Error) => void
   /** By id, the versions that the page has heard of. */
   readonly #entries = new Map<string, Entry>()
@@ -41,6 +44,7 @@ export class Shelf {
     this.#keys = keysOf(room, concatBytes(keys?.linkKey ?? new Uint8Array(), new TextEncoder().encode(purpose)))
     this.#time = serverTime(peer)
     this.#keep = keep
+    this.#ownQueues = peer.connection.queues
     this.#onError = onError
   }
 
@@ -52,6 +56,12 @@ export class Shelf {
   /** Oldest first. */
   async list(): Promise<Entry[]> {
     return (await this.#read()).all
+  }
+
+  /** Resolves with the prefixes of the queues that this page has opened, or the page of any version. */
+  async queues(): Promise<string[]> {
+    const named = (await this.list()).flatMap(({ queues }) => queues ?? [])
+    return [...new Set([...this.#ownQueues, ...named])].filter((prefix) => prefix && typeof prefix === 'string')
   }
 
   /** Resolves with the version's export. */
@@ -69,8 +79,9 @@ export class Shelf {
     const last = (await this.list()).at(-1)
     const isFiled = last?.digest === digest && last.endedAt === undefined && (!label || label === last.label)
     let id = isFiled ? last.id : undefined
+    const queues = this.#ownQueues.size > 0 ? [...this.#ownQueues].slice(-queuesMax) : undefined
     try {
-      id ??= await this.#put({ at: await this.now(), user, label, digest, size }, body, [])
+      id ??= await this.#put({ at: await this.now(), user, label, digest, size, queues }, body, [])
       return id
     } finally {
       // After a refusal this may make room for the next try. The version counts also without an index.

@@ -1,0 +1,41 @@
+/** What a restore changes, and what it leaves as it is. */
+import type { NamedValues } from '../contract/backup.js'
+import type { Backup } from '../host/backup/format.js'
+import { isSameBytes } from '../shared/same-bytes.js'
+
+export interface Change {
+  readonly name: string
+  /** The encoded values in the version and now. */
+  readonly was: Uint8Array | undefined
+  readonly is: Uint8Array | undefined
+}
+
+export type Changes = Readonly<Record<'keys' | 'variables' | 'documents', readonly Change[]>>
+
+/** The tickets of guests have to stay revoked, and a game's keys belong to its reducer. */
+const ofLibrary = /^(comity:|reducer\/)/
+
+/** The differences that a restore of `old` writes. `queues` are prefixes: their tasks stay, so that none runs twice. */
+export function changesBetween(
+  old: Backup,
+  present: Backup,
+  queues: readonly string[],
+  only: (name: string) => boolean = () => true,
+): Changes {
+  const isTask = (key: string): boolean => queues.some((prefix) => key.startsWith(prefix))
+  return {
+    keys: changesOf(old.keys, present.keys).filter(({ name }) => !ofLibrary.test(name) && !isTask(name) && only(name)),
+    variables: changesOf(old.variables, present.variables).filter(({ name }) => !ofLibrary.test(name) && only(name)),
+    documents: changesOf(old.documents, present.documents).filter(({ name }) => only(name)),
+  }
+}
+
+/** Those that free space come first, so that a room that fits in the end fits on the way. */
+function changesOf(old: NamedValues = [], present: NamedValues = []): Change[] {
+  const [before, now] = [new Map(old), new Map(present)]
+  const grows = ({ was, is }: Change): number => Number((was?.length ?? 0) >= (is?.length ?? 0)) + Number(Boolean(was))
+  return [...new Set([...before.keys(), ...now.keys()])]
+    .map((name) => ({ name, was: before.get(name), is: now.get(name) }))
+    .filter(({ was, is }) => !(was && is && isSameBytes(was, is)))
+    .sort((a, b) => grows(a) - grows(b))
+}
