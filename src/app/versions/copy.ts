@@ -2,6 +2,7 @@
 import { whenAborted } from '../../client/aborted.js'
 import { peerOf } from '../../client/entry-peer.js'
 import type { JoinOptions } from '../../client/options.js'
+import type { Command } from '../../machine/command.js'
 import { peoplePrefix } from '../../shared/people.js'
 import { newSecret } from '../../shared/secret.js'
 import type { AnyRoom, noteOpened, Opened, openedOf } from '../opened.js'
@@ -46,7 +47,9 @@ export async function joinCopy(
   try {
     signal.throwIfAborted()
     whenAborted(signal, () => void copy.leave())
-    peerOf(copy).connection.original = room
+    // The app opens its queues in the copy, and a restore from this tab has to leave their tasks.
+    Object.assign(peerOf(copy).connection, { original: room, queues: peerOf(room).connection.queues })
+    letRest(copy)
     const opened = visit.openedOf(room) as Opened
     // An app's own status line must not call this work stored, and `nameRoom` must not give the real room an old title.
     const ownWords = { ...opened.words, saving: words.notKept, stored: words.notKept }
@@ -58,6 +61,28 @@ export async function joinCopy(
     void copy.leave()
     throw error
   }
+}
+
+/**
+ * The version's tasks may be done by now, and the real room has its leader. Their effects would be real, so `take` and
+ * `stand` wait, and with them `work` and `lead`. The console says that, once for each queue and election.
+ */
+function letRest(copy: AnyRoom): void {
+  const peer = peerOf(copy)
+  const told = new Set<string>()
+  peer.connection.withholds = (notice) => {
+    const rest = notice.type === 'request' && restOf(notice.command)
+    if (!rest) return false
+    if (!told.has(rest)) peer.warn(`is an earlier version in this tab, so ${rest}.`)
+    told.add(rest)
+    return true
+  }
+}
+
+function restOf(command: Command): string | undefined {
+  if (command.type === 'queue.take') return `the queue ${JSON.stringify(command.prefix)} hands out no task`
+  if (command.type === 'election.stand') return `the election ${JSON.stringify(command.name)} gets no leader`
+  return undefined
 }
 
 /** A version has no names. */

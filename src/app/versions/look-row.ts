@@ -25,13 +25,16 @@ export class LookRow {
     this.#lent = lent
     this.#look = look
     this.#time = words.time(new Date(look.at))
-    this.#restorer = new Restorer(context, () => this.#openPanel())
-    this.#restore = lent.panel.toggle(words.confirm, 'restore', () => this.#panelParts())
+    this.#restorer = new Restorer(context, () => this.#showOutcome())
+    this.#restore = lent.panel.toggle(words.confirm, 'restore', () => {
+      this.#restorer.dropOldOutcome()
+      return this.#outcomeParts() ?? [this.#question()]
+    })
     this.#restore.classList.add('main')
     this.#retry = button(words.retry, () => {})
     this.#restore.hidden = this.#retry.hidden = true
     // A closed tab would cut the restore off.
-    const close = button(words.close, () => (this.#restorer.isRestoring ? this.#openPanel() : closeLook(key, look)))
+    const close = button(words.close, () => (this.#restorer.isRestoring ? this.#showOutcome() : closeLook(key, look)))
     const facts = live('div', 'status', 'facts long')
     facts.setAttribute('part', 'status')
     facts.append(element('p', 'status bad warning', words.looking(this.#time)), this.#note)
@@ -69,19 +72,29 @@ export class LookRow {
     })
   }
 
-  #openPanel(): void {
-    this.#lent.panel.open(this.#restore, () => this.#panelParts())
-    Object.assign(this.#restorer.outcome, { tabIndex: -1 }).focus()
+  #showOutcome(): void {
+    const parts = this.#outcomeParts()
+    if (parts) {
+      this.#lent.panel.open(this.#restore, () => parts)
+      this.#restorer.outcome.focus()
+    } else this.#closePanel()
   }
 
-  #panelParts(): HTMLElement[] {
-    const [restorer, { panel, facts }] = [this.#restorer, this.#lent]
-    restorer.dropOldOutcome()
+  #outcomeParts(): HTMLElement[] | undefined {
+    const { outcome, isRestoring } = this.#restorer
     // The real room's status says why a restore waits.
-    if (restorer.isRestoring) return [restorer.outcome, facts]
-    if (restorer.outcome.hasChildNodes()) return [restorer.outcome]
-    const question = element('div')
-    void restorer.ask(question, this.#look.id, this.#time, () => [panel.close(), this.#restore.focus()])
-    return [question]
+    if (isRestoring) return [outcome, this.#lent.facts]
+    return outcome.hasChildNodes() ? [outcome] : undefined
+  }
+
+  #question(): HTMLElement {
+    const parent = element('div')
+    void this.#restorer.ask(parent, this.#look.id, this.#time, () => this.#closePanel())
+    return parent
+  }
+
+  #closePanel(): void {
+    this.#lent.panel.close()
+    this.#restore.focus()
   }
 }
