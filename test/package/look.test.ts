@@ -5,6 +5,7 @@ import { type Browser, chromium, type Locator, type Page } from '@playwright/tes
 import { afterAll, beforeAll, describe, it, onTestFinished } from 'vitest'
 import { chromiumArgs } from '../../scripts/chromium.js'
 import { freePort } from '../../scripts/port.js'
+import type { Room } from '../../src/index.js'
 import type { Versions } from '../../src/versions/index.js'
 import { testChromium } from '../chromium.js'
 import { expect as patient } from '../tools/desk.js'
@@ -15,11 +16,12 @@ import { comityOf, copyReactStarter, createOffline } from './offline-starter.js'
 
 const expect = patient.configure({ timeout: 30_000 })
 
-/** The test's one addition to a starter, so that it need not wait for a version. */
+declare const room: Room
 declare const versions: () => Versions
+/** The test's one addition to a starter, so that it need not wait for a version. */
 const exposeVersions = `
 import { keepVersions } from 'comity/versions'
-Object.assign(window, { versions: () => keepVersions(room) })
+Object.assign(window, { room, versions: () => keepVersions(room) })
 `
 const [good, junk] = ['Pack the tent', 'asdf']
 
@@ -49,9 +51,11 @@ async function picture(page: Page, name: string): Promise<void> {
   }
 }
 
-/** The names of all that the site has on the disk. */
+/** The databases and the keys of `localStorage` that belong to the app's room. */
 async function listDisk(): Promise<unknown[]> {
-  return [...(await indexedDB.databases()).map(({ name }) => name), ...Object.keys(localStorage)]
+  const { localName } = Reflect.get(room, Symbol.for('comity.peer'))
+  const names = [...(await indexedDB.databases()).map(({ name }) => name), ...Object.keys(localStorage)]
+  return names.filter((name) => name?.includes(localName))
 }
 
 async function writePlainStarter(app: Project): Promise<void> {
@@ -107,14 +111,13 @@ describe.each([
     await buttonOf(look, 'Speak').click()
     await buttonOf(look, 'Done').waitFor()
     await expect(noteOf(ann)).toHaveText(junk)
+    expect(await ann.evaluate(listDisk)).not.toEqual([])
+    expect(await look.evaluate(listDisk)).toEqual([])
 
-    // Each load has a copy with a name of its own, so a trace of this one would be a further name.
-    const disk = await look.evaluate(listDisk)
     await look.reload()
     await showsLook(look)
     await expect(noteOf(look)).toHaveText(good)
     await noteOf(look).fill('Another try')
-    expect(disk).toEqual(expect.arrayContaining(await look.evaluate(listDisk)))
 
     await buttonOf(look, 'Restore for everyone').click()
     const confirm = look.getByRole('alert').getByRole('button', { name: 'Restore for everyone' })

@@ -6,6 +6,9 @@ import { type Context, explain } from './context.js'
 import { closeLook, type Look } from './look-tab.js'
 import { Restorer } from './restorer.js'
 
+/** A question that loads for this long gets the real room's status, which says why, ms. Earlier that line would only flash. */
+const explainAfter = 2_000
+
 export class LookRow {
   readonly #context: Context
   readonly #lent: Lent
@@ -35,11 +38,15 @@ export class LookRow {
     this.#restore.hidden = this.#retry.hidden = true
     // A closed tab would cut the restore off.
     const close = button(words.close, () => (this.#restorer.isRestoring ? this.#showOutcome() : closeLook(key, look)))
-    const facts = live('div', 'status', 'facts long')
+    const facts = live('div', 'status', 'facts')
     facts.setAttribute('part', 'status')
     facts.append(element('p', 'status bad warning', words.looking(this.#time)), this.#note)
-    lent.facts.replaceWith(facts)
     lent.menu.before(this.#retry, this.#restore, close)
+    const line = element('div', 'line wrap', facts, lent.menu.parentElement as HTMLElement)
+    // On a phone the text stands above the buttons, and those keep clear of the pill's round corners.
+    Object.assign(line.style, { flex: '1', paddingBlock: '3px', paddingInlineEnd: '4px' })
+    facts.style.flex = '1 1 auto'
+    lent.facts.replaceWith(line)
   }
 
   /** Resolves as `open` does. After a failure it waits for "Try again", since the app must get neither the real room nor an empty one. */
@@ -89,7 +96,9 @@ export class LookRow {
 
   #question(): HTMLElement {
     const parent = element('div')
-    void this.#restorer.ask(parent, this.#look.id, this.#time, () => this.#closePanel())
+    const { facts } = this.#lent
+    const timer = setTimeout(() => parent.isConnected && parent.append(facts), explainAfter)
+    void this.#restorer.ask(parent, this.#look.id, this.#time, () => this.#closePanel()).then(() => clearTimeout(timer))
     return parent
   }
 

@@ -173,6 +173,14 @@ it.each(['a deleted version', 'a mark that is no JSON'])('offers "Close" for %s'
   await expect(done(opening)).rejects.toBe(end.signal.reason)
 })
 
+it('ends the look on a page that has no mailbox, so that "Reload" leads back', async () => {
+  const { loadLook, done } = await planLooks()
+  const { tab } = await loadLook()
+  await expect(done(openRoom('trip', { server: false }))).rejects.toMatchObject({ reason: 'no-mailbox' })
+  expect(tab.texts('button')).toContain('Reload')
+  expect(Object.keys(tab.sessionStorage).filter((key) => key.startsWith('comity:look/'))).toEqual([])
+})
+
 it('looks at only that room of `roomsOf`, also when the app comes back to it', async () => {
   const { loadLook, done, dayOf } = await planLooks()
   const { ann, tab } = await loadLook()
