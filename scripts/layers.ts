@@ -179,6 +179,7 @@ export const layers: readonly Layer[] = [
       'mailbox/pass.ts',
       'versions/index.ts',
       'versions/keep.ts',
+      'versions/effects.ts',
       'shared/**',
       ...constants,
     ],
