@@ -1,6 +1,8 @@
 import { expect, it, vi } from 'vitest'
 import { Doc } from 'yjs'
+import { peerOf } from '../../client/entry-peer.js'
 import type { Room } from '../../client/room.js'
+import { serveGuests } from '../../guests/index.js'
 import { keepVersions } from '../../versions/index.js'
 import { ComityProvider } from '../../yjs/index.js'
 import { inviteLink, nameRoom, observePeople, observeSummary, openRoom, roomsOf } from '../index.js'
@@ -100,6 +102,19 @@ it('lets workers and leaders rest, and says so once for each', async () => {
   await done(copy.leave())
   await done(Promise.all(loops))
   expect(await done(calls)).toMatchObject([{ reason: end.signal.reason }, { reason: { code: 'room-left' } }])
+})
+
+it('lets an app serve guests, whose door stays shut', async () => {
+  const { look, network } = await planLooks()
+  const { copy } = await look()
+  // A browser's platform has no signaling of its own.
+  const platform = peerOf(copy).platform as unknown as { guestPlatform(): object }
+  const simulated = platform.guestPlatform()
+  platform.guestPlatform = () => ({ ...simulated, signaling: undefined })
+  const onError = vi.fn()
+  const guests = serveGuests(copy, { onError })
+  await network.advance(30_000)
+  expect([guests.online.current, onError.mock.calls]).toEqual([[], []])
 })
 
 it('leaves the tasks of a queue that only the app in that tab has opened', async () => {

@@ -109,9 +109,12 @@ class RoomGuests implements KeeperGuests {
     const fail = (error: ComityError): void => tell(onError, error)
     const own = (peer.platform as Partial<ServingPlatform>).guestPlatform?.() ?? browserPlatform()
     const platform = keeping ? { ...own, createSocket: keeping.createSocket } : own
-    this.#mayOpenDoor = !keeping
+    // The copy of a version has no signaling of its own, and meets no guest.
+    const { original } = peer.connection
+    const { urls, transports } = original ? peerOf(original).joining : joining
+    this.#mayOpenDoor = !keeping && !original
     const {
-      signaling = [...joining.urls, ...joining.transports],
+      signaling = [...urls, ...transports],
       token = joining.token ?? undefined,
       iceServers = joining.hasIceServers ? joining.iceServers : undefined,
       serverRelay = joining.serverRelay,
