@@ -163,7 +163,8 @@ it('passes `online` on, and deletes the game', async () => {
   await plain.until('[0 0 0]')
 })
 
-it.each([true, false])('tells of an action that a merge drops. The component reads `dropped`: %s', async (reads) => {
+it.each(['dropped', 'onDropped', 'onError'])('tells of an action that a merge drops, by %s', async (way) => {
+  const reads = way === 'dropped'
   const join = (name: string): Promise<Room> =>
     network.page(name).join('apart', { partition: 'continue', onWaiting: () => {} })
   const [many, few] = [await join('many'), await join('few')]
@@ -174,9 +175,13 @@ it.each([true, false])('tells of an action that a merge drops. The component rea
       return total + more
     },
   }
-  const onError = vi.fn()
+  const [onError, onDropped] = [vi.fn(), vi.fn()]
   function Dropped(): ReactNode {
-    view = useReplicated('sum', { ...rules, onError })
+    view = useReplicated('sum', {
+      ...rules,
+      onError,
+      ...(way === 'onDropped' && { onDropped: (one) => onDropped(one) }),
+    })
     return `${view.confirmed}:${reads ? view.dropped.map(({ action, message }) => `${action} ${message}`) : ''}`
   }
   const theirs = replicate(many, 'sum', rules)
@@ -189,7 +194,9 @@ it.each([true, false])('tells of an action that a merge drops. The component rea
   network.heal()
   await network.advance(25_000)
   await until(reads ? /^7:7 .*Too much/ : '7:')
-  await eventually(() => expect(onError).toHaveBeenCalledTimes(reads ? 0 : 1))
+  await eventually(() => expect(onError).toHaveBeenCalledTimes(way === 'onError' ? 1 : 0))
+  expect(onDropped.mock.calls).toMatchObject(way === 'onDropped' ? [[{ action: 7, reason: 'refused' }]] : [])
+  expect(view.dropped).toHaveLength(way === 'onDropped' ? 0 : 1)
   await view.dismiss(view.dropped.map(({ id }) => id))
   await until('7:')
 })
@@ -197,6 +204,7 @@ it.each([true, false])('tells of an action that a merge drops. The component rea
 it.each<[ReactNode, RegExp]>([
   [h(Sum, { reduce: 1 as never }), /^TypeError: useReplicated: expected a function as options.reduce/],
   [h(Sum, { onAction: 1 as never }), /^TypeError: useReplicated: expected a function as options.onAction/],
+  [h(Sum, { onDropped: 1 as never }), /^TypeError: useReplicated: expected a function as options.onDropped/],
   [h(Sum, { initial: undefined as never }), /^TypeError: .* options.initial/],
   [h(Sum, { name: 1 as never }), /^TypeError: useReplicated: expected a string as name/],
   [h(Sum, { initial: new Date() as never }), /^TypeError: a part of options.initial/],

@@ -2,7 +2,7 @@
 import { chunk } from '../bridge/chunk.js'
 import { findPeer, writesOf } from '../client/entry-peer.js'
 import { report } from '../client/observable.js'
-import type { ConfirmedAction, Replicated, ReplicateOptions, replicate } from '../reducer/index.js'
+import type { ConfirmedAction, DroppedAction, Replicated, ReplicateOptions, replicate } from '../reducer/index.js'
 import type { ReplicatedView } from './replicated.js'
 
 export interface UseReplicatedOptions<S, A> extends ReplicateOptions<S, A> {
@@ -33,7 +33,7 @@ export function checkRules<S, A>(options: UseReplicatedOptions<S, A>): string {
   if (options?.initial === undefined)
     throw new TypeError('useReplicated: expected the state before the first action as options.initial')
   const given = options as unknown as Functions
-  for (const key of [...ruleNames, 'onAction', 'onError'])
+  for (const key of [...ruleNames, 'onAction', 'onDropped', 'onError'])
     if (typeof given[key] !== 'function' && (key === 'reduce' || given[key] !== undefined))
       throw new TypeError(`useReplicated: expected a function as options.${key}`)
   return `version ${String(options.version ?? 0)} with ${ruleNames.filter((key) => given[key]).join(', ')}`
@@ -98,6 +98,7 @@ export class SharedReducer<S, A> {
     this.#shape = shape
     this.#users.add(user)
     this.#open()
+      .then(() => this.#tellDropped())
       .catch((error: unknown) => this.#publish({ error }))
       .finally(() => this.#closeIfUnused())
     return () => {
@@ -140,7 +141,7 @@ export class SharedReducer<S, A> {
 
   /** Each function calls that of the latest render. So an inline one opens nothing anew, and a hot reload takes effect. */
   #steadyOptions(): ReplicateOptions<S, A> {
-    const { onAction: _, ...options } = this.#ruler()
+    const { onAction: _, onDropped: __, ...options } = this.#ruler()
     const latest = (): Functions => this.#ruler() as unknown as Functions
     const rules = ruleNames.filter((key) => options[key])
     return {
@@ -161,6 +162,7 @@ export class SharedReducer<S, A> {
     game.subscribe(() => {
       this.#publish({ view: this.#view() })
       this.#closeIfUnused()
+      queueMicrotask(() => this.#tellDropped())
     })
     game.onAction((confirmed) => {
       // A pending action can hide the change from `current`, and so from subscribers.
@@ -172,6 +174,16 @@ export class SharedReducer<S, A> {
       )
     })
     return game
+  }
+
+  /** An entry stays in the list until a mounted component has `onDropped`. */
+  #tellDropped(): void {
+    const listeners = [...this.#users].flatMap((user) => user().onDropped ?? [])
+    if (listeners.length === 0) return
+    const game = this.#game as { tellDropped(onDropped: (dropped: DroppedAction<A>) => void): void } | null
+    game?.tellDropped((entry) => {
+      for (const listener of listeners) listener(entry)
+    })
   }
 
   #view(): ReplicatedView<S, A> {

@@ -10,7 +10,7 @@ import { Engine, type Rules } from './game/rules.js'
 import { mergeWhileClosed, rulesIn } from './page/closed.js'
 import { contextOf, type ReducerRoom } from './page/context.js'
 import { Replica } from './page/replica.js'
-import type { Replicated } from './replicated.js'
+import type { DroppedAction, Replicated } from './replicated.js'
 import { prefixOf } from './stored/format.js'
 
 export { ActionRefusedError, GameError, type GameFault, ReducerError, type ReducerFault } from './game/errors.js'
@@ -27,6 +27,11 @@ export interface ReplicateOptions<S, A> extends Rules<S, A> {
    * the room, so a reload is no change. An action that `reduce` refuses is offered again after the next accepted one.
    */
   readonly online?: (users: string[]) => A
+  /**
+   * Gets each entry of `dropped` once: an action of this page's user that was refused when no `dispatch` could reject any
+   * more, as after a reload or a merge. Show it to the user. The entry is then dismissed, unless the function throws.
+   */
+  readonly onDropped?: (dropped: DroppedAction<A>) => void
   /**
    * Gets the faults that belong to no dispatch: a `ReducerError`, a `GameError`, or the `LimitExceededError` of
    * a store that is too full for a merge or a migration. Default: the console shows them.
@@ -90,7 +95,7 @@ export function replicate<S, A>(
   checkText(prefix.slice(prefixOf('').length), 'name, with each / and % counted three times', 'reducerName', nameMax)
   checkObject(options, 'options')
   const { initial, reduce, version = 0, online, onError = (error): void => console.error(error) } = options
-  for (const key of ['reduce', 'migrate', 'migrateAction', 'online', 'onError'] as const) {
+  for (const key of ['reduce', 'migrate', 'migrateAction', 'online', 'onDropped', 'onError'] as const) {
     if (typeof options[key] !== 'function' && (key === 'reduce' || options[key] !== undefined))
       throw new TypeError(`options.${key}: expected a function`)
   }
@@ -121,7 +126,7 @@ export function replicate<S, A>(
     for (const [oldest, end] of merging) if (merging.size > closedMax && merging.delete(oldest)) end()
   }
   const report: OnError = (error) => queueMicrotask(() => tell(onError, error))
-  const replica = new Replica(contextOf({ room, peer, engine, report }), onClosed)
+  const replica = new Replica(contextOf({ room, peer, engine, report }), onClosed, options.onDropped)
   const opened: Opened = { name, version, reduce, replica }
   all.add(opened)
   checkLater(all, opened, peer.connection.clock, onError)

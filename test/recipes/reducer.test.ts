@@ -137,35 +137,33 @@ describe('after a merge', () => {
     await network.settle()
   }
 
-  it('a roll that the other group has made impossible is shown once', async () => {
-    const { ada, cy } = await apart()
-    const [showDropped, showError] = [vi.fn(), vi.fn()]
-    await evaluate(block('showDropped'), { game: cy.game, showDropped, showError })
-    await cy.roll()
-    await ada.roll()
-    // Cy also rolls in the other group, from a tab in Ben's browser.
-    const room = await network.page('ben').join(guideRoom, { ...guideOptions, ...options, user: 'cy' })
-    await evaluate(block('interface Race'), { join: () => room, replicate }, 'await game.loaded, button.onclick()')
-    await meet()
-    expect([showDropped.mock.calls, showError.mock.calls]).toEqual([[[{ turn: 4 }, 'That turn is over']], []])
-  })
-
-  it('a page with outdated rules, whose dismissal fails, shows a dropped roll once', async () => {
-    const { ada, ben, cy } = await apart()
-    await cy.roll()
-    for (const { roll } of [ada, ben]) await roll()
-    await meet()
-    replicate(await enter('dan', options), 'race', { version: 1, initial: {}, reduce: (state) => state })
-    await network.advance(3_000)
-    const showError = vi.fn()
-    // Without an end, a loop of dismissals would hang the test.
-    const showDropped = vi.fn((): void => {
-      if (showDropped.mock.calls.length > 9) cy.game.close()
-    })
-    await evaluate(block('showDropped'), { game: cy.game, showDropped, showError })
-    await network.advance(1_000)
-    expect([cy.game.outdated, showDropped.mock.calls.length, showError.mock.calls.length]).toEqual([true, 1, 1])
-  })
+  it.each([false, true])(
+    'a seat that the other group has given away is shown once (dismissal fails: %s)',
+    async (fails) => {
+      const showDropped = vi.fn()
+      const sit = async (user: string) => {
+        const given = { room: await enter(user, options), replicate, showDropped }
+        return evaluate<Replicated<unknown, { seat: string }>>(block('showDropped'), given, 'await seats.loaded, seats')
+      }
+      const [ada, ben, cy] = [await sit('ada'), await sit('ben'), await sit('cy')]
+      await ada.dispatch({ seat: '1' })
+      await network.settle()
+      network.partition(['cy'])
+      await network.advance(5_000)
+      for (const [game, seat] of [
+        [cy, '2'],
+        [ben, '2'],
+        [ben, '3'],
+      ] as const)
+        await game.dispatch({ seat })
+      // An outdated page cannot dismiss an entry, which then returns to its list.
+      if (fails) vi.spyOn(cy, 'dismiss').mockRejectedValue(new Error('outdated'))
+      await meet()
+      await ada.dispatch({ seat: '4' })
+      await network.settle()
+      expect([showDropped.mock.calls, cy.dropped.length]).toEqual([[['Seat 2: That seat is taken']], fails ? 1 : 0])
+    },
+  )
 
   it('the state of a game that could not be merged is offered', async () => {
     const { ada, cy } = await apart()

@@ -78,7 +78,7 @@ export class Dropped<S, A> {
     for (const { id } of news) this.#reported.add(id)
     const [first] = news
     if (!first || this.isRead) return
-    const message = `${news.length} of this user's actions were dropped (${first.message}). Show the list dropped to the user, then call dismiss()`
+    const message = `${news.length} of this user's actions were dropped (${first.message}). Show them to the user with the option onDropped, or read the list dropped and call dismiss()`
     this.#context.report(new GameError('dropped', message, { cause: news }))
   }
 }

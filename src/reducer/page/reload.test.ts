@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { PagePeer } from '../../client/page/peer.js'
 import { type ActionContext, type ReplicateOptions, replicate } from '../index.js'
 import { list, Table, words } from '../test-pages.js'
@@ -120,6 +120,34 @@ describe('a pending action', () => {
       cy.page.close()
     }
     expect([ada.game.current, (await table.open('cy', list)).game.dropped]).toEqual([['first', 'seat', 'other'], []])
+  })
+
+  it('[G2] goes to onDropped once, and stays for the next page only if that function throws', async () => {
+    const { table, ada } = await drawn(['seat', 'other'])
+    await table.play(ada, ['seat'])
+    table.network.heal()
+    const [failure, reportError] = [new Error('no place to show it'), vi.fn()]
+    vi.stubGlobal('reportError', reportError)
+    onTestFinished(() => void vi.unstubAllGlobals())
+    const onDropped = vi.fn().mockImplementationOnce(() => {
+      throw failure
+    })
+    for (const [calls, listed] of [
+      [1, 1],
+      [2, 0],
+      [2, 0],
+    ]) {
+      const cy = await table.open('cy', { ...list, onDropped })
+      await table.play(cy, [`visit ${cy.game.confirmed.length} ${calls} ${listed}`])
+      await table.network.advance(2_000)
+      expect([onDropped.mock.calls.length, cy.game.dropped.length, cy.errors]).toEqual([calls, listed, []])
+      cy.page.close()
+    }
+    expect(onDropped.mock.calls[0]).toMatchObject([{ action: 'seat', reason: 'refused', message: 'seat is taken' }])
+    expect(reportError.mock.calls).toEqual([[failure]])
+    expect(() => replicate(ada.room, 'other', { ...list, onDropped: 1 as never })).toThrow(
+      'options.onDropped: expected a function',
+    )
   })
 
   it.each([

@@ -1,7 +1,7 @@
 /** `Replica`, the object that the app holds. It passes calls on to the game's parts, and tells subscribers of changes. */
 import { endWithBlock } from '../../client/disposal.js'
 import { RoomLeftError } from '../../client/errors.js'
-import { LoadableValue, type Unsubscribe } from '../../client/observable.js'
+import { LoadableValue, report, type Unsubscribe } from '../../client/observable.js'
 import type { Unmerged } from '../../client/unmerged.js'
 import type { ConfirmedAction, DroppedAction, Replicated } from '../replicated.js'
 import { hasAction, readList } from '../stored/deleted.js'
@@ -17,9 +17,17 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   #shown: readonly unknown[] = []
   /** What the app has done with this object. `glanced`: it has only read `current` before the load. */
   #use: 'none' | 'glanced' | 'used' = 'none'
+  readonly #onDropped: ((dropped: DroppedAction<A>) => void) | undefined
+  /** The ids of the entries that `onDropped` has got. */
+  readonly #told = new Set<string>()
 
-  constructor(context: Context<S, A>, onClosed: (isByCall: boolean) => void) {
+  constructor(
+    context: Context<S, A>,
+    onClosed: (isByCall: boolean) => void,
+    onDropped?: (dropped: DroppedAction<A>) => void,
+  ) {
     super(context.engine.initial.state)
+    this.#onDropped = onDropped
     this.#player = new Player(context, () => this.#show())
     this.#onClosed = onClosed
     this.dispatch = this.dispatch.bind(this)
@@ -88,6 +96,28 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     }
   }
 
+  /**
+   * Passes each new entry of `dropped` to `onDropped`, and dismisses it. If `onDropped` throws, the page reports that as
+   * an uncaught error, and the entry stays for the user's next page. React's hook calls this too.
+   */
+  tellDropped(onDropped: (dropped: DroppedAction<A>) => void): void {
+    const { context, predictor } = this.#player
+    if (!predictor.basis || context.stop.signal.aborted || context.scope.isLeft) return
+    const shown: string[] = []
+    for (const entry of this.dropped) {
+      if (this.#told.has(entry.id)) continue
+      this.#told.add(entry.id)
+      try {
+        onDropped(entry)
+        shown.push(entry.id)
+      } catch (error) {
+        report(error)
+      }
+    }
+    // A dismissal fails in a page that is outdated or has left. The entries then stay, and the next page shows them.
+    if (shown.length > 0) this.dismiss(shown).catch(() => {})
+  }
+
   delete(): Promise<void> {
     return this.#write(() => this.#player.dispatcher.delete())
   }
@@ -154,6 +184,9 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     if (shown.some((one, i) => one !== this.#shown[i]) && !context.stop.signal.aborted) this.hasValue = false
     this.#shown = shown
     this.set((outbox.predicted ?? predictor.basis).state)
+    const onDropped = this.#onDropped
+    // The app's function may dispatch, so it runs after the step that has changed the list.
+    if (onDropped && dropped.list.length > 0) queueMicrotask(() => this.tellDropped(onDropped))
   }
 
   #end(error: unknown, isByCall = false): void {
