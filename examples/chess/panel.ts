@@ -1,7 +1,8 @@
 /** Draws all that is around the board: the players, their clocks, the buttons and the list of moves. */
 import type { Color } from 'chess.js'
+import { observePeople } from 'comity/app'
 import { byId, setText } from './dom.js'
-import type { Table } from './game.js'
+import { namedGame, type Table } from './game.js'
 import { colorNames, colorOf, type Game, isPlaying, mayWish, other, timeLeft, turnOf } from './rules.js'
 import { describeGame, describeOffer, describeTime } from './words.js'
 
@@ -17,13 +18,13 @@ function edgesOf(me: Color | null): [id: string, color: Color][] {
 }
 
 export function showPanel(table: Table): void {
-  const { current, confirmed } = table.game
+  const [current, { confirmed }] = [namedGame(table), table.game]
   const me = colorOf(current, table.room.user)
   // A page that has missed a move can predict a loss on time. So only the room announces a result.
   const status = current.result && !confirmed.result ? 'Confirming the result…' : describeGame(current, me)
   setText('status', status)
   document.title = `${status} · Chess`
-  showPeople(table, me)
+  showPeople(table, current, me)
   showButtons(current, me)
   showMoves(current)
   showClocks(table)
@@ -39,9 +40,8 @@ export function showClocks({ room, game }: Table): void {
   }
 }
 
-function showPeople({ room, game }: Table, me: Color | null): void {
-  const { current } = game
-  const here = new Set(room.members.current.flatMap(({ connected, user }) => (connected && user ? [user] : [])))
+function showPeople({ room }: Table, current: Game, me: Color | null): void {
+  const here = new Set([...observePeople(room).current].flatMap(([user, { isHere }]) => (isHere ? [user] : [])))
   for (const [edge, color] of edgesOf(me)) {
     const player = current.seats[color]
     const note = color === me ? ', you' : player && !here.has(player.user) ? ', away' : ''
@@ -60,10 +60,9 @@ function showPeople({ room, game }: Table, me: Color | null): void {
 function showButtons(game: Game, me: Color | null): void {
   const isFull = game.seats.b !== null
   byId('table').classList.toggle('seated', isFull)
-  byId('sit').hidden = isFull || me !== null
-  byId('invite').hidden = !isFull && me === null
-  setText('invite-label', isFull ? 'Invite spectators' : 'Send this link to your opponent')
-  byId('invite-hint').hidden = isFull
+  byId('start').hidden = game.seats.w !== null
+  byId('sit').hidden = game.seats.w === null || isFull || me !== null
+  byId('invite').hidden = isFull || me === null
 
   byId('offer').hidden = game.offer === null
   setText('wish', describeOffer(game, me))

@@ -1,17 +1,14 @@
-/** The page: it starts or opens a game, and turns its buttons into actions. The address has the game's secret. */
-import type { Waiting } from 'comity'
-import { observeMailbox } from 'comity/mailbox'
+/** The page: it opens the game, and turns its buttons into actions. */
+import { observePeople } from 'comity/app'
 import { Board } from './board.js'
 import { ask, byId, setText } from './dom.js'
-import { openTable, type Table } from './game.js'
+import { openTable } from './game.js'
 import { showClocks, showPanel } from './panel.js'
-import { type Action, colorOf, initial, type Word } from './rules.js'
-import { describeError, waits } from './words.js'
+import { type Action, colorOf, initial, type Pace, type Word } from './rules.js'
 
 /** Time between two drawings of the clocks, ms: short enough for even seconds. */
 const drawEvery = 100
 
-let table: Table | null = null
 const board = new Board(byId('board'), act)
 board.show(initial, null)
 
@@ -25,97 +22,47 @@ addEventListener(
   },
   { capture: true },
 )
-// The browser loads nothing for a link that differs only after the #.
-addEventListener('hashchange', () => location.reload())
 
-onSubmit('start', async (form) => {
-  const [minutes = 0, seconds = 0] = String(form.get('pace')).split('+').map(Number)
-  const pace = { base: minutes * 60_000, increment: seconds * 1_000 }
-  await open(null, { type: 'sit', name: String(form.get('name')), pace })
+const table = await openTable(showError)
+const { room, game } = table
+const people = observePeople(room)
+// The page has no button and no movable piece until the game has loaded.
+await game.loaded
+game.subscribe((current) => {
+  board.show(current, colorOf(current, room.user))
+  showPanel(table)
 })
-onSubmit('sit', (form) => act({ type: 'sit', name: String(form.get('name')) }))
+people.subscribe(() => showPanel(table))
+setInterval(() => showClocks(table), drawEvery)
+
+byId('start').onsubmit = (event) => {
+  event.preventDefault()
+  const [minutes = 0, seconds = 0] = byId<HTMLSelectElement>('pace').value.split('+').map(Number)
+  sit({ base: minutes * 60_000, increment: seconds * 1_000 })
+}
+byId('sit').onclick = () => sit(game.current.pace)
 for (const wish of ['undo', 'draw', 'rematch'] as const) byId(wish).onclick = () => say({ type: 'offer', wish })
-byId('accept').onclick = () => table?.game.current.offer && say({ type: 'accept', wish: table.game.current.offer.wish })
+byId('accept').onclick = () => game.current.offer && say({ type: 'accept', wish: game.current.offer.wish })
 byId('decline').onclick = () => say({ type: 'decline' })
 byId('resign').onclick = async () => {
-  const turn = table?.game.current.turn
+  const { turn } = game.current
   if (await ask('resigning')) say({ type: 'resign' }, turn)
-}
-byId('copy').onclick = async () => {
-  byId<HTMLInputElement>('link').select()
-  const copied = navigator.clipboard.writeText(location.href).then(() => 'Copied')
-  setText('copy', await copied.catch(() => 'Copy it by hand'))
-}
-byId('copy').onblur = () => setText('copy', 'Copy link')
-
-if (location.hash) void open(location.hash.slice(1))
-else byId('start').hidden = false
-
-async function open(invitation: string | null, first?: Action): Promise<void> {
-  byId('start').hidden = true
-  setText('error', '')
-  setText('status', invitation === null ? 'Setting up the board…' : 'Opening the game…')
-  let opened: Table | undefined
-  try {
-    opened = table = await openTable(invitation, { onWaiting: showWaiting, onError: showError })
-    opened.room.addEventListener('statuschange', showStatus)
-    if (first) await opened.game.dispatch(first)
-    history.replaceState(null, '', `#${opened.secret}`)
-    byId<HTMLInputElement>('link').value = location.href
-    await opened.game.loaded
-    follow(opened)
-  } catch (error) {
-    void opened?.room.leave()
-    showWaiting(null)
-    showError(error)
-    setText('status', 'The game did not open')
-    byId('start').hidden = false
-  }
-}
-
-function follow(table: Table): void {
-  const { room, game } = table
-  game.subscribe((current) => {
-    board.show(current, colorOf(current, room.user))
-    showPanel(table)
-  })
-  room.members.subscribe(() => showPanel(table))
-  room.unsaved.subscribe((count) => (byId('saving').hidden = count === 0))
-  observeMailbox(room).subscribe(({ state, error }) => {
-    const cause = state === 'refused' ? `The cause: ${describeError(error)}.` : 'The server does not answer.'
-    setText('undelivered', `A player who is away will not see new moves yet. ${cause}`)
-    byId('undelivered').hidden = state !== 'unreachable' && state !== 'refused'
-  })
-  setInterval(() => showClocks(table), drawEvery)
 }
 
 /** The board shows the action at once. If the rules refuse it, the board goes back and the page says why. */
 function act(action: Action): void {
   setText('error', '')
-  table?.game.dispatch(action).catch(showError)
+  game.dispatch(action).catch(showError)
 }
 
-function say(word: Word, turn = table?.game.current.turn ?? 0): void {
+function sit(pace: Pace): void {
+  act({ type: 'sit', name: people.current.get(room.user)?.name ?? '', pace })
+}
+
+function say(word: Word, turn = game.current.turn): void {
   act({ ...word, turn })
 }
 
-function onSubmit(id: string, handle: (form: FormData) => unknown): void {
-  byId(id).onsubmit = (event) => {
-    event.preventDefault()
-    handle(new FormData(byId<HTMLFormElement>(id)))
-  }
-}
-
-function showStatus(): void {
-  if (table?.room.status === 'ready' || table?.room.error) showWaiting(null)
-  if (table?.room.error) setText('error', `The game has stopped. Reload the page. ${describeError(table.room.error)}`)
-}
-
-function showWaiting(why: Waiting | null): void {
-  byId('waiting').hidden = why === null
-  setText('why', why ? `${waits[why.reason]}${why.message ? ` (${why.message})` : ''}` : '')
-}
-
-function showError(error: unknown): void {
-  setText('error', describeError(error))
+function showError({ message }: { message: string }): void {
+  setText('error', message)
 }

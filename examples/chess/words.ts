@@ -1,15 +1,6 @@
 /** The sentences of the page. */
 import type { Color } from 'chess.js'
-import { RoomAuthError, SignalingError, type Waiting } from 'comity'
 import { colorNames, type Game, other, type Result, turnOf, type Wish } from './rules.js'
-
-export const waits: Readonly<Record<Waiting['reason'], string>> = {
-  loading: 'Loading the game…',
-  'no-member':
-    'The server has not sent this game, and its players are away. It appears here when one of them opens it.',
-  'no-quorum': 'Moves wait until the connection is back.',
-  unreachable: 'Another person is online, but no connection comes up yet.',
-}
 
 const endings: Readonly<Record<Result['by'], string>> = {
   checkmate: 'by checkmate',
@@ -34,6 +25,7 @@ export function describeGame(game: Game, me: Color | null): string {
   if (result?.winner)
     return `${result.winner === me ? 'You win' : `${nameOf(game, result.winner)} wins`} ${endings[result.by]}`
   if (result) return result.by === 'time' ? 'Draw: a lone king cannot win on time' : `Draw ${endings[result.by]}`
+  if (!seats.w) return 'Chess for two browsers'
   if (!seats.b) return me ? 'Waiting for an opponent' : `${nameOf(game, 'w')} invites you to play`
   const turn = turnOf(game) === me ? 'Your move' : `${nameOf(game, turnOf(game))} to move`
   return plies.at(-1)?.san.endsWith('+') ? `Check! ${turn}` : turn
@@ -51,11 +43,4 @@ export function describeOffer(game: Game, me: Color | null): string {
 export function describeTime(ms: number): string {
   const seconds = Math.ceil(ms / 1_000)
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`
-}
-
-export function describeError(error: unknown): string {
-  if (error instanceof RoomAuthError && error.reason === 'secret')
-    return 'This link is incomplete. Ask for it again, or start a new game.'
-  if (error instanceof SignalingError) return `Other browsers cannot be found: ${error.message}.`
-  return error instanceof Error ? error.message : String(error)
 }

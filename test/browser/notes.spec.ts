@@ -7,7 +7,7 @@ import { test as base, expect } from '@playwright/test'
 import { build, type InlineConfig, preview } from 'vite'
 import { entryAliases, root } from '../../scripts/tree.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
-import { logOutAndRestore, openPages, writeTogether } from './notes.js'
+import { openPages, removeAndRestore, writeTogether } from './notes.js'
 
 // biome-ignore lint/correctness/noEmptyPattern: Playwright reads the fixtures that are needed from the pattern.
 async function serve({}, use: (url: string) => Promise<void>): Promise<void> {
@@ -25,11 +25,12 @@ async function serve({}, use: (url: string) => Promise<void>): Promise<void> {
   await build(config)
   const site = await preview(config)
   if (!hasMode) delete process.env['NODE_ENV']
-  const signaling = await createSignalingServer({ server: site.httpServer as Server, settleMs: 0 })
+  const mailbox = { directory: await mkdtemp(join(tmpdir(), 'comity-mailbox-')) }
+  const signaling = await createSignalingServer({ server: site.httpServer as Server, settleMs: 0, mailbox })
   await use(site.resolvedUrls?.local[0] ?? '')
   await signaling.close()
   await site.close()
-  await rm(outDir, { recursive: true })
+  for (const folder of [outDir, mailbox.directory]) await rm(folder, { recursive: true })
 }
 
 const test = base.extend<{ url: string }>({ url: serve })
@@ -38,7 +39,7 @@ test('two browsers use each feature of the notes example', async ({ browser, url
   const people = await openPages(browser, browser)
   try {
     await writeTogether(people, url)
-    await logOutAndRestore(people)
+    await removeAndRestore(people)
     expect(people.errors).toEqual([])
   } finally {
     for (const page of [people.ann, people.ben]) await page.close()

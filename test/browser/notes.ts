@@ -1,6 +1,9 @@
 /** People use examples/notes through its page. `notes.spec.ts` runs this from the sources, and `test/tools` from the tarball. */
 import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import process from 'node:process'
 import { type Browser, type Page, expect as quickly } from '@playwright/test'
+import { statusOf } from '../package/bar.js'
 
 const expect = quickly.configure({ timeout: 60_000 })
 
@@ -24,7 +27,7 @@ export async function openPages(first: Browser, second: Browser): Promise<People
     viewport: { width: 1280, height: 760 },
     permissions: ['clipboard-read', 'clipboard-write'],
   })
-  const ben = await second.newPage({ viewport: { width: 375, height: 667 }, isMobile: true, hasTouch: true })
+  const ben = await second.newPage({ viewport: { width: 390, height: 667 }, isMobile: true, hasTouch: true })
   const errors: string[] = []
   for (const page of [ann, ben]) {
     page.setDefaultTimeout(60_000)
@@ -34,25 +37,34 @@ export async function openPages(first: Browser, second: Browser): Promise<People
   return { ann, ben, errors }
 }
 
-export async function logIn(page: Page, url: string, name: string): Promise<void> {
-  await page.goto(url)
+async function giveName(page: Page, name: string): Promise<void> {
   await page.getByLabel('Your name').fill(name)
-  await press(page, 'Continue')
+  await press(page, 'Join')
+}
+
+/** Saves a screenshot if COMITY_SHOTS names a folder. */
+async function shoot(page: Page, name: string): Promise<void> {
+  const folder = process.env['COMITY_SHOTS']
+  if (folder) await page.screenshot({ path: join(folder, `notes-${name}.png`) })
 }
 
 /** Ann makes a note and invites Ben, and they use each feature. Resolves with the link. */
 export async function writeTogether({ ann, ben }: People, url: string): Promise<string> {
-  await logIn(ann, url, 'Ann')
+  await ann.goto(url)
   await press(ann, 'New note')
+  await giveName(ann, 'Ann')
   await editorOf(ann).pressSequentially('Tent and stove\n')
   await press(ann, 'Invite')
+  await press(ann, 'Copy')
   await shows(ann, 'The link is copied')
-  await press(ann, 'OK')
+  await ann.keyboard.press('Escape')
   const link = await ann.evaluate(() => navigator.clipboard.readText())
 
-  await logIn(ben, link.slice(0, -1), 'Ben')
-  await shows(ben, 'This link is incomplete')
+  await ben.goto(link.slice(0, -1))
+  await shows(ben, 'This invite link is incomplete')
+  await shoot(ben, 'phone-cut-link')
   await ben.goto(link)
+  await giveName(ben, 'Ben')
   await expect(editorOf(ben)).toContainText('Tent and stove')
   await editorOf(ben).press('Control+End')
   await editorOf(ben).pressSequentially('Maps')
@@ -60,14 +72,14 @@ export async function writeTogether({ ann, ben }: People, url: string): Promise<
   await expect(ann.locator('.cm-ySelectionInfo')).toHaveText(['Ben'])
   await expect(ben.locator('.cm-ySelectionInfo')).toHaveText(['Ann'])
 
-  await press(ann, 'Rename')
-  await ann.getByLabel('Title').fill('Packing list')
+  await ann.getByLabel('Title').pressSequentially('Packing list')
   await shows(ben, 'Ann is renaming')
-  await press(ben, 'Rename')
-  await shows(ben, 'You are in line')
-  await press(ann, 'Save')
+  await expect(ben.getByLabel('Title')).not.toBeEditable()
   await expect(ben.getByLabel('Title')).toHaveValue('Packing list')
-  await press(ben, 'Cancel')
+  await shoot(ann, 'laptop-renaming')
+  await shoot(ben, 'phone-renaming')
+  await ann.keyboard.press('Enter')
+  await expect(ben.getByLabel('Title')).toBeEditable()
 
   await Promise.all([shows(ann, '😀 Ben'), press(ben, '😀')])
   await press(ann, 'Ready')
@@ -78,22 +90,24 @@ export async function writeTogether({ ann, ben }: People, url: string): Promise<
   return link
 }
 
-/** Ben saves a backup and logs out. Then he restores it as a new note. */
-export async function logOutAndRestore({ ann, ben }: People): Promise<void> {
+/** Ben saves a backup and removes the note from his browser. Then he restores it as a new note. */
+export async function removeAndRestore({ ann, ben }: People): Promise<void> {
   const [download] = await Promise.all([ben.waitForEvent('download'), press(ben, 'Back up')])
   const buffer = await readFile(await download.path())
   const before = await databasesOf(ben)
   expect(before.join()).toContain('yjs')
-  await press(ben, 'Log out')
-  await ben.getByLabel('Your name').fill('Ben')
+  await expect(statusOf(ben)).toHaveText('Saved')
+  await ben.getByRole('link', { name: 'All notes' }).click()
+  await shows(ann, 'Only you are here')
+  await shoot(ben, 'phone-list')
+  await press(ben, 'Remove')
+  await expect(ben.getByRole('link', { name: 'Packing list' })).toBeHidden()
   // These two databases belong to all rooms.
   expect(await databasesOf(ben)).toEqual(['comity', 'comity-leftovers'])
-  await expect(ann.getByRole('list', { name: 'People here' })).toHaveText('Ann (you)')
 
-  await press(ben, 'Continue')
   await ben
     .getByLabel('Restore a backup')
     .setInputFiles({ name: 'note.comity', mimeType: 'application/octet-stream', buffer })
-  await expect(ben.getByRole('heading')).toHaveText('Packing list')
+  await expect(ben.getByLabel('Title')).toHaveValue('Packing list')
   await expect(editorOf(ben).locator('.cm-line')).toHaveText(['Tent and stove', 'Maps'])
 }

@@ -112,7 +112,7 @@ export class Device {
   }
 
   get banner(): Locator {
-    return this.page.locator('p[role=status]')
+    return this.page.locator('#app > [role=status]')
   }
 
   get headline(): Locator {
@@ -123,8 +123,17 @@ export class Device {
     return this.page.getByRole('button', { name, exact: true }).click()
   }
 
-  link(label: 'Scan to play' | 'Scan to watch' | 'Link of the table'): Promise<string> {
+  link(label: 'Scan to play' | 'Scan to watch'): Promise<string> {
     return this.page.getByLabel(label).inputValue()
+  }
+
+  /** The link for a second member, from the bar. */
+  async tableLink(): Promise<string> {
+    await this.press('Second table')
+    const link = await this.page.getByLabel('Link of the table').inputValue()
+    await this.shoot('second-table')
+    await this.page.keyboard.press('Escape')
+    return link
   }
 
   async sit(name: string = this.name): Promise<void> {

@@ -36,6 +36,7 @@ beforeAll(async () => {
   await project.install((await pack(project.folder)).tarball)
   await project.run('npm', 'run', 'build')
   const args = [project.own('comity'), 'serve', 'dist', '--host', '127.0.0.1', '--port', '0', '--state', '']
+  args.push('--mailbox', '.mailbox/serve')
   const env = { XDG_STATE_HOME: join(project.folder, 'state') }
   const child = spawn(process.execPath, args, { cwd: project.folder, env, stdio: ['ignore', 'pipe', 'inherit'] })
   server = child
@@ -128,7 +129,7 @@ async function loadNewerRules(laptop: Device, phone: Device): Promise<void> {
 
 /** Opens the table on a second device. Resolves when both have a vote. */
 async function addMember(first: Device, second: Device): Promise<void> {
-  await second.open(await first.link('Link of the table'))
+  await second.open(await first.tableLink())
   await second.link('Scan to watch')
   expect(second.page.url()).not.toContain('#')
   const voters = 'room.members.current.filter(({ role }) => role !== "learner").length'

@@ -11,6 +11,7 @@ import { root } from '../../scripts/tree.js'
 import { copyTree } from '../../src/command/trees.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
+import { statusOf } from './bar.js'
 
 /** Bound for what takes a minute or two on a quiet machine, ms. */
 const busy = 480_000
@@ -19,7 +20,7 @@ const timeout = 120_000
 const expect = eager.configure({ timeout })
 
 const laptop = { viewport: { width: 1280, height: 720 } }
-const phone = { viewport: { width: 375, height: 667 }, deviceScaleFactor: 2, isMobile: true, hasTouch: true }
+const phone = { viewport: { width: 390, height: 667 }, deviceScaleFactor: 2, isMobile: true, hasTouch: true }
 
 const project = new Project()
 let server: ChildProcess | undefined
@@ -87,6 +88,12 @@ const square = (page: Page, name: string): Locator => page.locator(`#board [aria
 const says = (page: Page, text: string): Promise<void> =>
   expect(page.getByRole('heading', { level: 1 })).toHaveText(text)
 
+async function giveName(page: Page, name: string): Promise<Page> {
+  await page.getByRole('textbox', { name: 'Your name' }).fill(name)
+  await button(page, 'Join').click()
+  return page
+}
+
 async function allShow(pages: readonly Page[], moves: string): Promise<void> {
   for (const page of pages) await expect(page.locator('#moves span')).toHaveText(moves.split(' ').filter(Boolean))
 }
@@ -117,18 +124,17 @@ async function shoot(page: Page, name: string): Promise<void> {
 
 /** Ann founds a game on a laptop, Ben takes Black on a phone, and Cy watches. */
 async function meet(pace: string): Promise<{ ann: Page; ben: Page; cy: Page; link: string }> {
-  const ann = await visit(site)
-  await ann.getByRole('textbox', { name: 'Your name' }).fill('Ann')
+  const ann = await giveName(await visit(site), 'Ann')
   await ann.getByLabel('Time for each player').selectOption(pace)
   await shoot(ann, 'laptop-start')
   await button(ann, 'Start a game').dblclick()
   await says(ann, 'Waiting for an opponent')
-  const link = await ann.getByLabel('Send this link to your opponent').inputValue()
+  const link = ann.url()
   await shoot(ann, 'laptop-invite')
 
-  const [ben, cy] = [await visit(link, phone), await visit(link, { ...laptop, colorScheme: 'dark' })]
+  const ben = await giveName(await visit(link, phone), 'Ben')
+  const cy = await giveName(await visit(link, { ...laptop, colorScheme: 'dark' }), 'Cy')
   for (const page of [ben, cy]) await says(page, 'Ann invites you to play')
-  await ben.getByRole('textbox', { name: 'Your name' }).fill('Ben')
   await shoot(ben, 'phone-invited')
   await button(ben, 'Play Black').dblclick()
   await says(cy, 'Ann to move')
@@ -220,6 +226,12 @@ it(
     await button(back, 'Resign').dblclick()
     await button(back, 'Yes, resign').click()
     await says(cy, 'Ben wins by resignation')
+
+    await button(ben, 'Menu').tap()
+    await button(ben, 'Change name').tap()
+    await ben.getByRole('textbox', { name: 'Your name' }).fill('Benjamin')
+    await button(ben, 'Save').tap()
+    await says(cy, 'Benjamin wins by resignation')
   },
   busy,
 )
@@ -229,7 +241,7 @@ it(
   async () => {
     const { ann, ben, cy, link } = await meet('1+0')
     // With votes, these three would be the majority.
-    const crowd = [cy, await visit(link), await visit(link)]
+    const crowd = [cy, await giveName(await visit(link), 'Dee'), await giveName(await visit(link), 'Eve')]
     await expect(ann.getByText('3 watching')).toBeVisible()
     for (const page of crowd) await says(page, 'Ann to move')
     await Promise.all(crowd.map(crash))
@@ -270,17 +282,15 @@ it(
   'two players who never meet play to the end, move by move',
   async () => {
     const leave = async (page: Page): Promise<void> => {
-      await expect(page.getByText('Saving…')).toBeHidden()
+      await expect(statusOf(page)).toHaveText('Saved')
       await page.goto('about:blank')
     }
-    const ann = await visit(site)
-    await ann.getByRole('textbox', { name: 'Your name' }).fill('Ann')
+    const ann = await giveName(await visit(site), 'Ann')
     await button(ann, 'Start a game').click()
     await says(ann, 'Waiting for an opponent')
     const link = ann.url()
     await leave(ann)
-    const ben = await visit(link, phone)
-    await ben.getByRole('textbox', { name: 'Your name' }).fill('Ben')
+    const ben = await giveName(await visit(link, phone), 'Ben')
     await button(ben, 'Play Black').click()
     await says(ben, 'Ann to move')
     await leave(ben)
@@ -301,25 +311,23 @@ it(
 it(
   'a link that is cut, and a game whose players are away, are explained',
   async () => {
-    const ann = await visit(site)
-    await ann.getByRole('textbox', { name: 'Your name' }).fill('<i>Ann</i>')
+    const ann = await giveName(await visit(site), '<i>Ann</i>')
     await button(ann, 'Start a game').click()
     await says(ann, 'Waiting for an opponent')
     const link = ann.url()
     await ann.goto('about:blank')
 
     const ben = await visit(link.slice(0, -5), phone)
-    await expect(ben.getByRole('alert')).toContainText('This link is incomplete')
-    await expect(ben.getByRole('alert')).toBeInViewport()
+    await expect(ben.getByText('This invite link is incomplete')).toBeInViewport()
     await shoot(ben, 'phone-cut-link')
     await ben.route(/\/signal\?/, (route) => route.abort())
     await ben.goto(link)
-    await expect(ben.getByText('It appears here when one of them opens it')).toBeInViewport()
+    await giveName(ben, 'Ben')
+    await expect(statusOf(ben)).toContainText('The server does not answer')
     await shoot(ben, 'phone-nobody')
     await ann.goto(link)
     await says(ben, '<i>Ann</i> invites you to play')
-    await expect(ben.locator('#waiting')).toBeHidden()
-    await expect(ben.getByText('will not see new moves yet')).toBeVisible()
+    await expect(statusOf(ben)).toHaveText(/Only on this device · The server does not answer/)
     await shoot(ben, 'phone-undelivered')
   },
   busy,

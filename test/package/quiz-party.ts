@@ -36,7 +36,7 @@ const reportSights = `{
     const sight = {
       step: text('.step span'),
       verdict: text('output'),
-      banner: text('[role=status]'),
+      banner: text('.banner'),
       isSolved: document.querySelector('.right') !== null,
     }
     if (last !== (last = JSON.stringify(sight))) saw({ at: Date.now(), ...sight })
@@ -86,9 +86,13 @@ export class Device {
     return this.page.getByRole('button', { name, exact: true })
   }
 
+  async giveName(name: string = this.name): Promise<void> {
+    await this.page.getByLabel('Your name').fill(name)
+    await this.button('Join').click()
+  }
+
   async enter(): Promise<void> {
-    await this.page.getByLabel('Your name').fill(this.name)
-    await this.button('Play').click()
+    await this.button('Play on this device').click()
     await expect(this.page.locator('.scores [aria-current=true]')).toContainText(this.name)
   }
 
@@ -211,7 +215,9 @@ export class Party {
     for (const device of devices) {
       await device.page.goto(this.link || site)
       await device.shoot('opening')
-      this.link = await device.page.getByLabel('Scan to join').inputValue()
+      await device.giveName()
+      await device.page.getByText('Scan to join').waitFor()
+      this.link = device.page.url()
       await device.shoot('invited')
       await device.enter()
     }
@@ -254,7 +260,7 @@ export class Party {
       await expect
         .poll(() => device.scores(), { message: `the scores of ${device.name}` })
         .toEqual(Object.fromEntries(sums))
-      await expect(device.page.locator('p[role=status]')).toBeEmpty()
+      await expect(device.page.locator('.banner')).toBeEmpty()
     }
   }
 }

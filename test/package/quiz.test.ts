@@ -52,11 +52,12 @@ function deploy(release: Release): void {
 beforeAll(async () => {
   copyTree(join(root, 'examples/quiz'), project.folder)
   const logging = `onWaiting: ({ reason }) => console.debug(\`waits: \${reason}\`), debug: ${isTracing && 'console.debug'},`
-  project.write('src/main.tsx', project.read('src/main.tsx').replace('  secret,\n', `  secret, ${logging}\n`))
+  project.write('src/main.tsx', project.read('src/main.tsx').replace('askName: true', `${logging} $&`))
   await project.install((await pack(project.folder)).tarball)
   await build('first')
   deploy('first')
   const args = [project.own('comity'), 'serve', 'dist', '--host', '127.0.0.1', '--port', '0', '--state', '']
+  args.push('--mailbox', '.mailbox/serve')
   const env = { XDG_STATE_HOME: join(project.folder, 'state') }
   const child = spawn(process.execPath, args, { cwd: project.folder, env, stdio: ['ignore', 'pipe', 'inherit'] })
   server = child
@@ -120,10 +121,10 @@ async function playThrough(event: string, party: Party, { how, absent, newcomer 
   const gone = Promise.all(absent.map((device) => (how === 'killed' ? device.kill() : device.stop())))
   const arrive = async (device: Device): Promise<{ newcomer: number }> => {
     await device.page.goto(party.link)
+    await device.giveName()
     return { newcomer: await device.shows(party.question) }
   }
-  const shot = process.env['COMITY_SHOTS'] && how === 'stopped' ? shootBanners(awake) : null
-  const [answered, arrived] = await Promise.all([party.answer(awake), newcomer && arrive(newcomer), gone, shot])
+  const [answered, arrived] = await Promise.all([party.answer(awake), newcomer && arrive(newcomer), gone])
   printWaits(event, goneAt, { ...answered, ...arrived })
   if (newcomer) {
     await newcomer.enter()
@@ -152,14 +153,6 @@ async function playThrough(event: string, party: Party, { how, absent, newcomer 
   await party.agree()
 }
 
-async function shootBanners(devices: readonly Device[]): Promise<void> {
-  const shoot = async (device: Device): Promise<void> => {
-    await device.sees(({ banner }) => banner !== '')
-    await device.shoot('banner')
-  }
-  await Promise.all(devices.map(shoot))
-}
-
 it(
   'three of five stop silently, and a newcomer joins meanwhile',
   async () => {
@@ -171,33 +164,29 @@ it(
 )
 
 it(
-  'a cut link is explained, one name goes to one player, and a second round needs no new link',
+  'a cut link is explained, two players have two names, and a second round needs no new link',
   async () => {
     const party = new Party()
     const devices = await Promise.all([party.add('Ann'), party.add('Ben')])
     const [ann, ben] = devices
     await ann.page.goto(site)
-    const link = await ann.page.getByLabel('Scan to join').inputValue()
+    await ann.giveName()
+    await ann.enter()
+    const link = ann.page.url()
     await ben.page.goto(link.slice(0, -5))
-    await expect(ben.page.getByRole('alert')).toContainText('This link is incomplete')
-    await expect(ben.page.locator('body')).not.toContainText('Error')
+    await expect(ben.page.getByText('This invite link is incomplete')).toBeInViewport()
     await ben.shoot('cut-link')
+    // The page reports the rejection of `openRoom`.
+    await expect.poll(() => ben.errors).toHaveLength(1)
+    expect(ben.errors.pop()?.message).toContain('incomplete')
     await ben.page.goto(link)
 
-    // Both pages submit at one instant, so each predicts that it has the name.
-    await ann.page.getByLabel('Your name').fill('Ann')
-    await ben.page.getByLabel('Your name').fill(' aNN')
-    const at = Date.now() + 1_000
-    const submit = `setTimeout(() => document.querySelector('form').requestSubmit(), ${at} - Date.now())`
-    await Promise.all(devices.map(({ page }) => page.evaluate(submit)))
-    const objections = () => Promise.all(devices.map(({ page }) => page.getByText('is taken').count()))
-    await expect.poll(async () => (await objections()).sort()).toEqual([0, 1])
-    const refused = devices[(await objections()).indexOf(1)] as Device
-    await refused.shoot('name-taken')
-    await expect(refused.page.locator('p[role=status]')).toBeEmpty()
-    await refused.page.getByLabel('Your name').fill('Cy')
-    await refused.button('Play').click()
-    for (const { page } of devices) await expect(page.locator('.scores span')).toHaveText([/^ann$/i, 'Cy'])
+    await ben.giveName(' aNN')
+    await expect(ben.page.getByText('is in this room already')).toBeVisible()
+    await ben.shoot('name-taken')
+    await ben.giveName()
+    await ben.enter()
+    for (const { page } of devices) await expect(page.locator('.scores span')).toHaveText(['Ann', 'Ben'])
 
     await party.ask(devices)
     await party.answer(devices)

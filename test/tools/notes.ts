@@ -5,7 +5,8 @@ import { chromium, expect } from '@playwright/test'
 import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
 import { root } from '../../scripts/tree.js'
 import { copyTree } from '../../src/command/trees.js'
-import { logOutAndRestore, openPages, shows, writeTogether } from '../browser/notes.js'
+import { openPages, removeAndRestore, shows, writeTogether } from '../browser/notes.js'
+import { statusOf } from '../package/bar.js'
 import type { Tool } from './table.js'
 
 export const notes: Tool = {
@@ -21,15 +22,13 @@ export const notes: Tool = {
       const people = await openPages(...browsers)
       const { ann, ben } = people
       const link = await writeTogether(people, url)
-      await logOutAndRestore(people)
+      await removeAndRestore(people)
 
-      // Only Ann has the first note now.
+      // Of the browsers only Ann's has the first note now, and the mailbox stands in for it.
+      await expect(statusOf(ann)).toHaveText('Saved', { timeout: 60_000 })
       await ann.goto('about:blank')
       await ben.goto(link)
-      await shows(ben, 'Waiting for a person who has this note')
-      await ann.goto(link)
-      for (const page of [ann, ben]) await shows(page, 'Tent and stove')
-      await expect(ben.getByText('Waiting for a person')).toBeHidden({ timeout: 60_000 })
+      await shows(ben, 'Tent and stove')
       expect(people.errors).toEqual([])
     } finally {
       for (const browser of browsers) await browser.close()

@@ -1,5 +1,6 @@
 /** The page of the device on the table. It is a member: it has all cards, and shows only a view of them. */
-import { createSecret, join, type Room } from 'comity'
+import type { Room } from 'comity'
+import { roomsOf } from 'comity/app'
 import { ShareError } from 'comity/guests'
 import { useObservable } from 'comity/react'
 import { type ReactNode, useCallback, useEffect, useState, useSyncExternalStore } from 'react'
@@ -12,18 +13,19 @@ import { type View, viewOf } from './rules'
 import { stayAwake } from './stay-awake'
 import { useTask } from './use-task'
 
-/** The key of the room's secret in `localStorage`. In the address bar, each player at the table could read it. */
-const secretKey = 'cards-table'
+/** The bar's invite link makes a member, so its words must keep it from the players. */
+const warning = 'A device with this link takes over if this one closes. It has all cards, so hide it from the players.'
+const words = { invite: 'Second table', inviteLink: 'Link of the table', inviteHint: warning, localhostHint: warning }
 
-/** This device goes on once a second one has been silent for 5 s. It would otherwise wait for that one's vote. */
-const goOnAlone = { partition: 'continue', continueAfter: 5_000 } as const
+/** `openRoom` would put the room's key into the address bar, where each player at the table could read it. */
+const tables = roomsOf('cards', { link: (invite) => `#table=${invite}`, words })
 
 /** Opens the table of the link, or else this browser's last table, or else a new one. Resolves with the page. */
 export async function openTable(link: URLSearchParams): Promise<ReactNode> {
-  const known = link.has('new') ? null : (link.get('table') ?? localStorage.getItem(secretKey))
-  const secret = known ?? (await createSecret('cards'))
-  const room = await join('cards', { signaling: '/signal', secret, create: known === null, ...goOnAlone })
-  localStorage.setItem(secretKey, secret)
+  await tables.loaded
+  const known = link.has('new') ? undefined : (link.get('table') ?? tables.current[0]?.invite)
+  // The dealer opens or closes the lobby at its start, so it needs the room's present state.
+  const room = await tables.open(known ?? (await tables.create()).invite, { until: 'ready' })
   history.replaceState(null, '', location.pathname)
   stayAwake()
   let noteNewerPhone = (): void => {}
@@ -34,18 +36,17 @@ export async function openTable(link: URLSearchParams): Promise<ReactNode> {
     onError: (error) =>
       error instanceof ShareError && error.reason === 'old-member' ? noteNewerPhone() : console.error(error),
   })
-  return <TablePage room={room} dealer={dealer} secret={secret} newerPhone={newerPhone} />
+  return <TablePage room={room} dealer={dealer} newerPhone={newerPhone} />
 }
 
 interface Props {
   readonly room: Room
   readonly dealer: Dealer
-  readonly secret: string
   /** Resolves when a phone has newer rules than this page. */
   readonly newerPhone: Promise<void>
 }
 
-function TablePage({ room, dealer, secret, newerPhone }: Props): ReactNode {
+function TablePage({ room, dealer, newerPhone }: Props): ReactNode {
   const { game } = dealer
   const { user } = room
   const subscribe = useCallback((listener: () => void) => game.subscribe(listener), [game])
@@ -54,7 +55,8 @@ function TablePage({ room, dealer, secret, newerPhone }: Props): ReactNode {
   const [hasNewerPhone, setHasNewerPhone] = useState(false)
   useEffect(() => void newerPhone.then(() => setHasNewerPhone(true)), [newerPhone])
   const outdated = useSyncExternalStore(subscribe, () => game.outdated) || hasNewerPhone
-  const { status } = useObservable(room.observeStatus())
+  const hasDropped = useSyncExternalStore(subscribe, () => game.dropped.length > 0)
+  const dismiss = (): Promise<void> => game.dismiss(game.dropped.map(({ id }) => id)).catch(console.warn)
   const [wantsSeat, setWantsSeat] = useState(false)
   const view = viewOf(state, { user })
   const isLobby = view.phase === 'lobby'
@@ -62,7 +64,15 @@ function TablePage({ room, dealer, secret, newerPhone }: Props): ReactNode {
   const hasPlace = view.hand !== null || (isLobby && wantsSeat)
   return (
     <>
-      <p role="status">{outdated ? notices.outdated : status === 'no-quorum' && notices[status]}</p>
+      <p role="status">{outdated && notices.outdated}</p>
+      {hasDropped && (
+        <p role="status">
+          A move of this table did not count.{' '}
+          <button type="button" onClick={dismiss}>
+            OK
+          </button>
+        </p>
+      )}
       <div className="table" data-phase={view.phase}>
         <main className="game">
           <Felt view={view} user={user} />
@@ -77,11 +87,6 @@ function TablePage({ room, dealer, secret, newerPhone }: Props): ReactNode {
                 Play on this device
               </button>
             )}
-            <details>
-              <summary>Open the table on a second device</summary>
-              <p>It takes over if this one closes. This link gives access to all cards, so hide it from the players.</p>
-              <Invite label="Link of the table" fragment={`table=${secret}`} />
-            </details>
             {view.phase !== 'playing' && <a href="#new">Start a new table</a>}
           </footer>
         </aside>

@@ -1,12 +1,12 @@
 /** The app in jsdom, under StrictMode, in real rooms in memory. Ann uses the app, and Ben's page calls the room directly. */
-import { act, cleanup, configure, fireEvent, render, screen, waitFor } from '@testing-library/react'
+import { act, cleanup, configure, fireEvent, render, screen, waitFor, within } from '@testing-library/react'
 import { createSecret, type Room } from 'comity'
+import { openRoom } from 'comity/app'
 import { createNetwork, type TestNetwork, type TestPage } from 'comity/testing'
 import { ComityProvider } from 'comity/yjs'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { Doc, type Text } from 'yjs'
-import { App } from './app'
-import { roomName } from './room'
+import { App, listNotes } from './app'
 
 // The time-out is for a busy machine, ms.
 configure({ reactStrictMode: true, asyncUtilTimeout: 30_000 })
@@ -23,7 +23,7 @@ beforeEach(() => {
   annsPage.install()
   // From Node 25 on, Node's own localStorage hides that of jsdom.
   vi.stubGlobal('localStorage', jsdom.window.localStorage)
-  localStorage.setItem('name', 'Ann')
+  localStorage.clear()
   vi.spyOn(window, 'confirm').mockReturnValue(true)
 })
 
@@ -35,7 +35,7 @@ afterEach(async () => {
 
 function visit(address: string): void {
   history.replaceState(null, '', address)
-  render(<App />)
+  render(<App notes={listNotes()} />)
 }
 
 async function press(name: string): Promise<void> {
@@ -48,110 +48,141 @@ function textOf(room: Room): Text {
   return doc.getText('text')
 }
 
+/** Queries for the bar, which is in a shadow root. */
+async function bar(): Promise<ReturnType<typeof within>> {
+  await waitFor(() => expect(document.querySelector('[data-comity-bar]')).not.toBeNull())
+  return within(document.querySelector('[data-comity-bar]')?.shadowRoot?.querySelector('section') as HTMLElement)
+}
+
+const title = (): HTMLInputElement => screen.getByLabelText('Title')
+const typeTitle = (value: string): boolean => fireEvent.change(title(), { target: { value } })
+
+async function giveName(): Promise<void> {
+  const field: HTMLInputElement = await (await bar()).findByLabelText('Your name')
+  field.value = 'Ann'
+  fireEvent.submit(field.form as HTMLFormElement)
+}
+
+async function showsNote(): Promise<void> {
+  await screen.findByLabelText('Text')
+  await waitFor(() => expect(title().readOnly).toBe(false))
+}
+
 async function enter(name: string, secret: string): Promise<Room> {
-  const room = await network.page(name).join(roomName, { secret })
-  room.presence.declare({ name })
+  network.page(name).install()
+  const room = await openRoom('note', { secret, user: name, bar: false, askName: () => ({ name }) })
+  annsPage.install()
   return room
 }
 
 /** Ben makes a note, and Ann opens its link. */
 async function meet(): Promise<{ ben: Room; secret: string }> {
-  const secret = await createSecret(roomName)
+  const secret = await createSecret('note')
   const ben = await enter('Ben', secret)
-  visit(`/?note#${secret}`)
-  await screen.findByText('Ben')
+  visit(`/#${secret}`)
+  await giveName()
+  await showsNote()
   await act(network.settle)
   return { ben, secret }
 }
 
 test('a new note has a link that lets another person in', async () => {
-  localStorage.clear()
   visit('/')
-  fireEvent.change(screen.getByLabelText('Your name'), { target: { value: 'Ann' } })
-  await press('Continue')
   await press('New note')
-  await screen.findByText('Ann (you)')
+  await giveName()
+  await showsNote()
+  await act(() => network.advance(5_000))
 
   const ben = await enter('<b>Ben</b>', location.hash.slice(1))
   textOf(ben).insert(0, 'Milk and eggs')
   await screen.findByText('Milk and eggs')
-  await screen.findByText('<b>Ben</b>')
+  await ben.locks.acquire('title')
+  await screen.findByText('<b>Ben</b> is renaming.')
 })
 
-test.each([0, 39])('a link that is cut after %i digits says so', async (length) => {
-  vi.spyOn(console, 'error').mockImplementation(() => {})
-  visit(`/?note#${(await createSecret(roomName)).slice(0, length)}`)
-  await screen.findByText('This link is incomplete')
+test('a link that is cut says so', async () => {
+  visit(`/#${(await createSecret('note')).slice(0, -1)}`)
+  await (await bar()).findByText(/This invite link is incomplete/)
 })
 
-test('a lone visitor is told why the page waits, until a member comes', async () => {
-  const secret = await createSecret(roomName)
-  visit(`/?note#${secret}`)
-  await screen.findByText('Ann (you)')
-  await act(() => network.advance(15_000))
-  await screen.findByText(/Waiting for a person who has this note/)
-  await enter('Ben', secret)
-  await waitFor(() => expect(screen.queryByText(/Waiting for a person/)).toBeNull())
-})
+test('a visitor gets the note while its author is away, and renames it', async () => {
+  const secret = await createSecret('note')
+  const ben = await enter('Ben', secret)
+  await ben.store.set('title', 'Groceries')
+  textOf(ben).insert(0, 'Milk and eggs')
+  await network.advance(5_000)
+  await ben.leave()
 
-test('a person who is cut off can go on alone, and is told of a title that another one has replaced', async () => {
-  const { ben, secret } = await meet()
-  await enter('Eve', secret)
-  await act(network.settle)
-  network.partition(['ann'])
+  visit(`/#${secret}`)
+  await giveName()
+  await screen.findByText('Milk and eggs')
+  await screen.findByDisplayValue('Groceries')
+  typeTitle('Groceries for Sunday')
+  fireEvent.blur(title())
   await act(() => network.advance(20_000))
-  await press('Rename')
-  await screen.findByText(/Too few of the others are online/)
-  await press('Go on without them')
-  fireEvent.change(await screen.findByLabelText('Title'), { target: { value: 'By Ann' } })
-  await press('Save')
-  await screen.findByText('By Ann')
+  expect(await (await enter('Eve', secret)).store.get('title')).toMatchObject({ value: 'Groceries for Sunday' })
+})
+
+test('the title takes no typing before it has loaded', async () => {
+  const { ben, secret } = await meet()
+  await ben.store.set('title', 'Groceries')
+  await screen.findByDisplayValue('Groceries')
+  cleanup()
+  await act(() => network.advance(10_000))
+
+  const shown = new Set<string>()
+  const observer = new MutationObserver(() => {
+    const field = screen.queryByLabelText<HTMLInputElement>('Title')
+    if (field) shown.add(field.readOnly ? 'read-only' : field.value)
+  })
+  observer.observe(document.body, { subtree: true, childList: true, attributes: true })
+  onTestFinished(() => observer.disconnect())
+  visit(`/#${secret}`)
+  await showsNote()
+  expect([...shown]).toEqual(['read-only', 'Groceries'])
+})
+
+test('a person who is offline renames the note, and keeps her title when another one has replaced it', async () => {
+  const { ben } = await meet()
+  network.goOffline('ann')
+  await act(() => network.advance(20_000))
+  typeTitle('By Ann')
+  fireEvent.blur(title())
+  await act(() => network.advance(5_000))
+  expect(title().value).toBe('By Ann')
 
   await ben.store.set('title', 'By Ben')
-  network.heal()
-  await act(() => network.advance(20_000))
-  await screen.findByText('By Ben')
-  await screen.findByText(/Your title “By Ann” was replaced/)
-  await press('OK')
-  await waitFor(() => expect(screen.queryByText(/was replaced/)).toBeNull())
+  await network.advance(5_000)
+  network.goOnline('ann')
+  await act(() => network.advance(30_000))
+  await screen.findByDisplayValue('By Ben')
+  fireEvent.click(await (await bar()).findByText('Use the unsaved value'))
+  await waitFor(async () => expect(await ben.store.get('title')).toMatchObject({ value: 'By Ann' }))
 })
 
 test('one person at a time renames the note', async () => {
   const { ben } = await meet()
   const lock = await ben.locks.acquire('title')
-  await screen.findByText(/Ben is renaming/)
-  await press('Rename')
-  await screen.findByText(/You are in line/)
+  await screen.findByText('Ben is renaming.')
+  expect(title().readOnly).toBe(true)
   await lock.release()
 
-  await screen.findByText('Save')
-  fireEvent.change(await screen.findByLabelText('Title'), { target: { value: 'Groceries' } })
+  await showsNote()
+  typeTitle('Groceries')
+  await act(network.settle)
   expect(await ben.locks.acquire('title', { ifAvailable: true })).toBeNull()
-  await press('Save')
-  await screen.findByText('Groceries')
+  fireEvent.keyDown(title(), { key: 'Enter' })
   expect(await ben.locks.request('title', () => ben.store.get('title'))).toMatchObject({ value: 'Groceries' })
 })
 
-test('a title that is typed before the lock has come is kept', async () => {
+test('a typed title outlives a lost lock', async () => {
   const { ben } = await meet()
-  const lock = await ben.locks.acquire('title')
-  await press('Rename')
-  expect(document.activeElement).toBe(screen.getByLabelText('Title'))
-  fireEvent.change(screen.getByLabelText('Title'), { target: { value: 'Early' } })
-  await lock.release()
-  await press('Save')
-  await screen.findByText('Early', { selector: 'h1' })
-})
-
-test('a draft of the title outlives a lost lock', async () => {
-  const { ben } = await meet()
-  await press('Rename')
-  await screen.findByText('Save')
-  fireEvent.change(await screen.findByLabelText('Title'), { target: { value: 'Draft' } })
-  await ben.locks.request('title', { steal: true }, () => {})
-  await press('The lock was lost. Ask again')
-  await press('Save')
-  await screen.findByText('Draft', { selector: 'h1' })
+  typeTitle('Draft')
+  await act(() => network.advance(2_000))
+  await act(() => ben.locks.request('title', { steal: true }, () => {}))
+  await showsNote()
+  expect(title().value).toBe('Draft')
+  expect(await ben.store.get('title')).toMatchObject({ value: 'Draft' })
 })
 
 test('each of 20 reactions arrives, in both directions', async () => {
@@ -185,7 +216,7 @@ test('the ready check passes with all, fails after its time, and does not wait f
 
 test('the ready check counts a person with two tabs once', async () => {
   const { ben, secret } = await meet()
-  const again = await network.page().join(roomName, { secret, user: ben.user })
+  const again = await network.page().join('note', { secret, signaling: '/signal', user: ben.user })
   const ready = [ben, again].map((tab) => tab.barrier('ready/2', { parties: 2, count: 'users' }).wait())
   await act(network.settle)
   await screen.findByText('1 of 2 ready')
@@ -198,7 +229,7 @@ test('a backup restores title and text as a new note, and another file is refuse
   const { ben, secret } = await meet()
   await ben.store.set('title', 'Groceries')
   textOf(ben).insert(0, 'Milk and eggs')
-  await screen.findByText('Groceries')
+  await screen.findByDisplayValue('Groceries')
   await screen.findByText('Milk and eggs')
   vi.spyOn(HTMLAnchorElement.prototype, 'click').mockImplementation(() => {})
   const download = vi.spyOn(URL, 'createObjectURL').mockReturnValue('blob:backup')
@@ -212,41 +243,37 @@ test('a backup restores title and text as a new note, and another file is refuse
   restore(new Blob(['a letter']))
   await screen.findByText(/no backup of a note/)
   restore(download.mock.calls[0]?.[0])
-  await screen.findByText('Groceries')
+  await screen.findByDisplayValue('Groceries')
   await screen.findByText('Milk and eggs')
   expect(location.hash).not.toContain(secret)
 })
 
-test('a person logs in and out where localStorage is null', async () => {
+test('a person makes a note where localStorage is null', async () => {
   vi.stubGlobal('localStorage', null)
   onTestFinished(() => void vi.unstubAllGlobals())
   visit('/')
-  fireEvent.change(screen.getByLabelText('Your name'), { target: { value: 'Ann' } })
-  await press('Continue')
   await press('New note')
-  await screen.findByText('Ann (you)')
-
-  await press('Log out')
-  await screen.findByLabelText('Your name')
-  expect(location.hash).toBe('')
+  await giveName()
+  await showsNote()
 })
 
-test('logging out deletes the note from this browser, unless another tab has it open', async () => {
+test('removing a note deletes it from this browser, unless another tab has it open', async () => {
   const { ben, secret } = await meet()
   await ben.store.set('title', 'Groceries')
-  const otherTab = await network.page('ann').join(roomName, { secret })
-  await press('Log out')
-  await screen.findByText(/another tab of this browser has the room open/)
+  await screen.findByDisplayValue('Groceries')
+  const otherTab = await network.page('ann').join('note', { secret })
+  location.hash = ''
+  await screen.findByText('Groceries', { selector: 'a' })
+  await act(() => network.advance(10_000))
+  await press('Remove')
+  await screen.findByText(/has the room open/)
   await otherTab.leave()
   await act(() => network.advance(3_000))
-  await press('Back to the note')
-  await screen.findByText('Groceries')
 
-  await press('Log out')
-  await screen.findByLabelText('Your name')
-  expect([location.search, location.hash, localStorage.length]).toEqual(['', '', 0])
-  network.partition(['ann'])
-  const again = await annsPage.join(roomName, { secret, create: false, until: 'local', onWaiting() {} })
+  await press('Remove')
+  await waitFor(() => expect(screen.queryByText('Groceries')).toBeNull())
+  network.goOffline('ann')
+  const again = await annsPage.join('note', { secret, create: false, until: 'local', onWaiting() {} })
   const titles: unknown[] = []
   again.store.observe('title').subscribe((found) => titles.push(found))
   await network.advance(5_000)

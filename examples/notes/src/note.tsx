@@ -1,47 +1,39 @@
 import { inspect } from 'comity/inspector'
-import { useObservable, useRoom } from 'comity/react'
+import { useRoom } from 'comity/react'
 import { type ReactNode, useEffect, useState } from 'react'
+import { backUp } from './backup'
 import { Editor } from './editor'
-import { Menu } from './menu'
 import { Reactions } from './reactions'
 import { ReadyCheck } from './ready-check'
-import { hueOf, type NoteRoom } from './room'
-import { Status } from './status'
 import { Title } from './title'
 
-export function Note({ name, onLogOut }: { name: string; onLogOut: (room: NoteRoom) => void }): ReactNode {
+/** Shows an error above the note. */
+export type Tell = (error: Error) => void
+
+export function Note(): ReactNode {
   const room = useRoom()
-  const people = useObservable(room.presence)
-  const [notice, tell] = useState<string | Error | null>(null)
-  useEffect(() => room.presence.declare({ name }), [room, name])
+  const [error, tell] = useState<Error | null>(null)
   useEffect(() => inspect(room), [room])
 
   return (
     <main className="note">
       <nav className="row spread">
-        <a href="./">Notes</a>
-        <Menu tell={tell} onLogOut={() => onLogOut(room)} />
+        <a href="./">All notes</a>
+        <button type="button" onClick={() => backUp(room).catch(tell)}>
+          Back up
+        </button>
       </nav>
-      <Status tell={tell} />
-      {notice && (
+      {error && (
         <p className="banner row spread">
-          <span role="alert">{typeof notice === 'string' ? notice : notice.message}</span>
+          <span role="alert">{error.message}</span>
           <button type="button" onClick={() => tell(null)}>
             OK
           </button>
         </p>
       )}
       <article>
-        <Title tell={tell} />
-        <ul className="row people" aria-label="People here">
-          {[...people].map(([peerId, person]) => (
-            <li key={peerId} style={{ color: `hsl(${hueOf(person.name)} 65% 35%)` }}>
-              {person.name}
-              {peerId === room.peerId && ' (you)'}
-            </li>
-          ))}
-        </ul>
-        <Editor name={name} tell={tell} />
+        <Title />
+        <Editor tell={tell} />
       </article>
       <footer className="row spread">
         <Reactions tell={tell} />

@@ -1,6 +1,7 @@
-import { useChannel, useRoom } from 'comity/react'
+import { observePeople } from 'comity/app'
+import { useChannel, useObservable, useRoom } from 'comity/react'
 import { type ReactNode, useRef, useState } from 'react'
-import type { Tell } from './room'
+import type { Tell } from './note'
 
 const emojis = ['❤️', '😀', '😮', '✌️']
 /** Most reactions on the screen. A hidden tab ends no animation, and would collect them all. */
@@ -9,12 +10,13 @@ const shownMax = 20
 /** A reaction is a message to the pages that are here. No page stores it. */
 export function Reactions({ tell }: { tell: Tell }): ReactNode {
   const room = useRoom()
+  const people = useObservable(observePeople(room))
   const [shown, setShown] = useState<{ id: number; text: string }[]>([])
   const lastId = useRef(0)
   const send = useChannel<string>('reactions', show)
 
   function show(emoji: string, from: string): void {
-    const reaction = { id: ++lastId.current, text: `${emoji} ${room.presence.current.get(from)?.name ?? ''}` }
+    const reaction = { id: ++lastId.current, text: `${emoji} ${people.ofPeer(from)?.name ?? ''}` }
     setShown((before) => [...before, reaction].slice(-shownMax))
   }
 

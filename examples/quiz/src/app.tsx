@@ -1,11 +1,11 @@
-/** The page of the laptop and of each phone. A device that enters no name is a screen for all. */
-import { useReplicated, useRoom, useWaiting } from 'comity/react'
+/** The page of the laptop and of each phone. A device that does not play is a screen for all. */
+import { useReplicated, useRoom } from 'comity/react'
 import { type ReactNode, useState } from 'react'
 import { Invite } from './invite'
-import { NameForm } from './name-form'
 import { Question } from './question'
 import { questions } from './questions'
 import { type Action, type Move, type Quiz, rules, scores } from './rules'
+import { useNames } from './use-names'
 
 export type Send = (move: Move) => void
 
@@ -13,20 +13,25 @@ const failed = 'That did not work. Try again, or reload the page.'
 const lost = 'An answer did not count.'
 
 export function App(): ReactNode {
-  const game = useReplicated('quiz', rules)
+  const [trouble, setTrouble] = useState('')
+  const game = useReplicated('quiz', {
+    ...rules,
+    onDropped: ({ action }) => action.type === 'answer' && setTrouble(lost),
+  })
   const quiz = game.current
 
-  const [hasFailed, setFailed] = useState(false)
-  // The rules refuse only names, and the form says why.
-  const settle = (error?: Error) => setFailed(error !== undefined && error.name !== 'ActionRefusedError')
-  const dispatch = (action: Action) => game.dispatch(action).then(() => settle(), settle)
-  const send: Send = (move) => void dispatch({ ...move, round: quiz.round })
-  const isLost = game.dropped.some(({ action }) => action.type === 'answer' && action.round === quiz.round)
-  const trouble = useWaiting() ? 'Looking for the others…' : hasFailed ? failed : isLost && lost
+  function dispatch(action: Action): void {
+    // A page also says by itself that the time is up, and the banner outlasts that.
+    if (action.type !== 'reveal') setTrouble('')
+    game.dispatch(action).catch(() => setTrouble(failed))
+  }
+  const send: Send = (move) => dispatch({ ...move, round: quiz.round })
 
   return (
     <>
-      <p role="status">{game.outdated ? 'The quiz was updated. Reload to play on.' : trouble}</p>
+      <p className="banner" role="status">
+        {game.outdated ? 'The quiz was updated. Reload to play on.' : trouble}
+      </p>
       {game.isLoaded && (
         <div className="page">
           <main>
@@ -35,7 +40,7 @@ export function App(): ReactNode {
             {quiz.question === questions.length && <Result quiz={game.confirmed} send={send} />}
           </main>
           <aside>
-            <NameForm quiz={game.confirmed} enter={(name) => dispatch({ type: 'enter', name })} />
+            <Entry quiz={quiz} enter={() => dispatch({ type: 'enter' })} />
             <Scores quiz={game.confirmed} />
             <Invite />
           </aside>
@@ -50,7 +55,7 @@ function Lobby({ quiz, send }: { quiz: Quiz; send: Send }): ReactNode {
     <>
       <h1 className="lobby">Party quiz</h1>
       <p>{questions.length} questions. A quick answer gives more points. Start once all are here.</p>
-      {quiz.names.size > 0 && (
+      {quiz.players.length > 0 && (
         <button type="button" className="primary" onClick={() => send({ type: 'next', after: -1 })}>
           Start the quiz
         </button>
@@ -59,9 +64,23 @@ function Lobby({ quiz, send }: { quiz: Quiz; send: Send }): ReactNode {
   )
 }
 
+function Entry({ quiz, enter }: { quiz: Quiz; enter: () => void }): ReactNode {
+  const { user } = useRoom()
+  if (quiz.players.includes(user) || quiz.question === questions.length) return null
+  return (
+    <section className="card entry">
+      <button type="button" className="primary" onClick={enter}>
+        Play on this device
+      </button>
+      <small>Or let it be the screen for all.</small>
+    </section>
+  )
+}
+
 function Result({ quiz, send }: { quiz: Quiz; send: Send }): ReactNode {
+  const nameOf = useNames()
   const all = scores(quiz)
-  const best = all.filter(({ score }) => score === all[0]?.score).map(({ name }) => name)
+  const best = all.filter(({ score }) => score === all[0]?.score).map(({ user }) => nameOf(user))
   return (
     <>
       <p className="step">That was the last question</p>
@@ -72,7 +91,7 @@ function Result({ quiz, send }: { quiz: Quiz; send: Send }): ReactNode {
         Play again
       </button>
       <small>
-        All players stay, and begin at 0 points. Or <a href="./">start a quiz for other players</a>.
+        All players stay, and begin at 0 points. Or <a href="#new">start a quiz for other players</a>.
       </small>
     </>
   )
@@ -80,12 +99,13 @@ function Result({ quiz, send }: { quiz: Quiz; send: Send }): ReactNode {
 
 function Scores({ quiz }: { quiz: Quiz }): ReactNode {
   const { user: own } = useRoom()
-  if (quiz.names.size === 0) return null
+  const nameOf = useNames()
+  if (quiz.players.length === 0) return null
   return (
     <ol className="card scores" aria-label="Scores">
-      {scores(quiz).map(({ user, name, score }) => (
+      {scores(quiz).map(({ user, score }) => (
         <li key={user} aria-current={user === own}>
-          <span>{name}</span>
+          <span>{nameOf(user)}</span>
           <b>{score}</b>
         </li>
       ))}

@@ -1,4 +1,6 @@
-/** The link to this quiz, as a QR code and as text. */
+/** The invite link as a QR code. The bar has it as text. */
+import { inviteLink } from 'comity/app'
+import { useRoom } from 'comity/react'
 import { encodeQR } from 'qr'
 import { type ReactNode, useMemo } from 'react'
 
@@ -6,13 +8,12 @@ import { type ReactNode, useMemo } from 'react'
 const quietZone = 4
 
 export function Invite(): ReactNode {
-  const link = location.href
+  const link = inviteLink(useRoom())
   const code = useMemo(() => encodeURIComponent(encodeQR(link, 'svg', { border: quietZone, ecc: 'low' })), [link])
   return (
     <section className="card invite">
       <img src={`data:image/svg+xml,${code}`} alt="QR code of the link to this quiz" />
-      <label htmlFor="link">Scan to join, or send this link</label>
-      <input id="link" readOnly value={link} onFocus={({ target }) => target.select()} />
+      <small>Scan to join</small>
     </section>
   )
 }

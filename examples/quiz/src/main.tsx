@@ -1,31 +1,15 @@
-/** Joins the private room of the link, or founds one. */
-import { createSecret, type JoinOptions } from 'comity'
+/** Opens the room of the page's address. The bar asks for a name, and says why a link does not open. */
+import { openRoom } from 'comity/app'
 import { RoomProvider } from 'comity/react'
 import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
 import { App } from './app'
-import { Unopened } from './unopened'
 import './style.css'
 
-const invitation = location.hash.slice(1)
-const secret = invitation || (await createSecret('quiz'))
-history.replaceState(null, '', `#${secret}`)
-addEventListener('hashchange', () => location.reload())
-
-const options: JoinOptions = {
-  signaling: '/signal',
-  secret,
-  create: !invitation,
-  partition: 'continue', // the devices that are awake go on,
-  continueAfter: 2_000, // once the others have been silent for 2 s
-}
-
-const root = createRoot(document.getElementById('app') as HTMLElement, {
-  onUncaughtError: (error) => root.render(<Unopened error={error} />),
-})
-root.render(
+const room = await openRoom('quiz', { askName: true })
+createRoot(document.getElementById('app') as HTMLElement).render(
   <StrictMode>
-    <RoomProvider name="quiz" options={options}>
+    <RoomProvider room={room}>
       <App />
     </RoomProvider>
   </StrictMode>,

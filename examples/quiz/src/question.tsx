@@ -4,6 +4,7 @@ import { type ReactNode, useEffect, useEffectEvent, useState } from 'react'
 import type { Send } from './app'
 import { type Question as Asked, questions } from './questions'
 import { type Action, awaited, type Quiz, secondsToAnswer, secondsUntil } from './rules'
+import { useNames } from './use-names'
 
 type Game = ReplicatedView<Quiz, Action>
 
@@ -12,7 +13,8 @@ const lookEvery = 250
 
 export function Question({ game, send }: { game: Game; send: Send }): ReactNode {
   const { user } = useRoom()
-  const { round, question, endsAt, names, answers } = game.current
+  const nameOf = useNames()
+  const { round, question, endsAt, players, answers } = game.current
   const { text, choices, right } = questions[question] as Asked
   const chosen = answers[question]?.get(user)?.choice
   // A prediction could give the solution away, and then take it back.
@@ -44,7 +46,7 @@ export function Question({ game, send }: { game: Game; send: Send }): ReactNode 
             type="button"
             className={isSolved ? (choice === right ? 'right' : 'wrong') : undefined}
             aria-pressed={choice === chosen}
-            disabled={isSolved || chosen !== undefined || !names.has(user)}
+            disabled={isSolved || chosen !== undefined || !players.includes(user)}
             onClick={() => send({ type: 'answer', question, choice, endsAt: endsAt ?? 0 })}
           >
             {label}
@@ -58,7 +60,7 @@ export function Question({ game, send }: { game: Game; send: Send }): ReactNode 
         </button>
       ) : (
         <p className="row">
-          <small>Still thinking: {awaited(game.current).join(', ') || 'no player'}</small>
+          <small>Still thinking: {awaited(game.current).map(nameOf).join(', ') || 'no player'}</small>
           <button type="button" className="quiet" onClick={() => send({ type: 'reveal', question })}>
             Stop waiting
           </button>

@@ -13,20 +13,20 @@ function answer(user: string, question: number, secondsLeft: number, isRight = t
   return [user, { type: 'answer', round: 0, question, choice, endsAt: secondsLeft * 1_000 }]
 }
 
-const pointsOf = (quiz: Quiz): string[] => scores(quiz).map(({ name, score }) => `${name} ${score}`)
+const pointsOf = (quiz: Quiz): string[] => scores(quiz).map(({ user, score }) => `${user} ${score}`)
 
 const started = play([
   ['a', { type: 'online', users: ['a', 'b', 'screen'] }],
-  ['a', { type: 'enter', name: 'Ann' }],
-  ['b', { type: 'enter', name: 'Ben' }],
+  ['a', { type: 'enter' }],
+  ['b', { type: 'enter' }],
   ['screen', { type: 'next', round: 0, after: -1 }],
 ])
 
 it('shows the solution and the points once all players have answered', () => {
   const half = play([answer('b', 0, 10)], started)
-  expect([half.endsAt, awaited(half), pointsOf(half)]).toEqual([20_000, ['Ann'], ['Ann 0', 'Ben 0']])
+  expect([half.endsAt, awaited(half), pointsOf(half)]).toEqual([20_000, ['a'], ['a 0', 'b 0']])
   const all = play([answer('a', 0, 20, false)], half)
-  expect([all.endsAt, pointsOf(all)]).toEqual([null, ['Ben 150', 'Ann 0']])
+  expect([all.endsAt, pointsOf(all)]).toEqual([null, ['b 150', 'a 0']])
 })
 
 it('does not wait for a player who is gone', () => {
@@ -35,7 +35,7 @@ it('does not wait for a player who is gone', () => {
 
 it('counts only the first answer, and bounds its bonus', () => {
   const quiz = play([answer('a', 0, 0, false), answer('a', 0, 20), answer('b', 0, 999)], started)
-  expect(pointsOf(quiz)).toEqual(['Ben 200', 'Ann 0'])
+  expect(pointsOf(quiz)).toEqual(['b 200', 'a 0'])
 })
 
 it('gives the same quiz whichever of two groups comes first in a merge', () => {
@@ -44,7 +44,7 @@ it('gives the same quiz whichever of two groups comes first in a merge', () => {
   const behind: Move[] = [answer('b', 0, 2), ['b', { type: 'reveal', round: 0, question: 0 }], next('b', 0)]
   const merged = play([...ahead, ...behind], started)
   expect(merged).toEqual(play([...behind, ...ahead], started))
-  expect([merged.question, merged.endsAt, pointsOf(merged)]).toEqual([2, 20_000, ['Ann 270', 'Ben 110']])
+  expect([merged.question, merged.endsAt, pointsOf(merged)]).toEqual([2, 20_000, ['a 270', 'b 110']])
 })
 
 it('gives an answer the points of its own moment, also if it is applied much later', () => {
@@ -59,33 +59,15 @@ it('ends after the last question', () => {
   expect(play([['a', { type: 'next', round: 0, after: questions.length }]], ended)).toBe(ended)
 })
 
-const enter = (user: string, name: string): Move => [user, { type: 'enter', name }]
+const enter = (user: string): Move => [user, { type: 'enter' }]
 
-it.each([
-  ['Ann', 'Ann'],
-  ['Ann', ' aNN '],
-  ['Mary Jo', 'mary   jo'],
-  ['Mary Jo', 'MaryJo'],
-  ['Ann', 'A\u200bnn\u00a0'],
-  ['Zo\u00eb', 'ZOE\u0308'],
-  ['Strauß', 'STRAUSS'],
-  ['Sixteen letters!', 'Sixteen letters! And more'],
-])('does not give %j to a second player as %j', (first, second) => {
-  expect(() => play([enter('a', first), enter('b', second)])).toThrow(`“${first}” is taken`)
+it('lists a player once, also if two of her devices enter', () => {
+  expect(play([enter('a'), enter('c'), enter('c')], started).players).toEqual(['a', 'b', 'c'])
 })
 
-it.each(['', '   ', '\u200b'])('refuses the blank name %j', (name) => {
-  expect(() => play([enter('a', name)])).toThrow('Enter a name')
-})
-
-it('accepts similar names and a player’s own name, and tidies them', () => {
-  const quiz = play([enter('a', 'ANN'), enter('c', ' Ann   B '), enter('d', 'Fifteen letters😀')], started)
-  expect([...quiz.names.values()]).toEqual(['ANN', 'Ben', 'Ann B', 'Fifteen letters'])
-})
-
-it('keeps the points of a player who enters a name after answering, as after a merge', () => {
-  const quiz = play([answer('c', 0, 10), answer('a', 0, 0), answer('b', 0, 0), enter('c', 'Cy')], started)
-  expect(pointsOf(quiz)[0]).toBe('Cy 150')
+it('keeps the points of a player who enters after answering, as after a merge', () => {
+  const quiz = play([answer('c', 0, 10), answer('a', 0, 0), answer('b', 0, 0), enter('c')], started)
+  expect(pointsOf(quiz)[0]).toBe('c 150')
 })
 
 const again: Move = ['a', { type: 'again', round: 0 }]
@@ -94,7 +76,7 @@ const finish: Move = ['a', { type: 'next', round: 0, after: questions.length - 1
 it('plays again with the same players and no points, but not before the end', () => {
   expect(play([again], started)).toBe(started)
   const second = play([answer('a', 0, 10), finish, again], started)
-  expect([second.round, second.question, pointsOf(second)]).toEqual([1, -1, ['Ann 0', 'Ben 0']])
+  expect([second.round, second.question, pointsOf(second)]).toEqual([1, -1, ['a 0', 'b 0']])
 })
 
 it('ignores late moves of the first round in the second', () => {

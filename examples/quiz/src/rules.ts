@@ -15,8 +15,6 @@ const version = 1 // raise it with each change of the rules or the questions
 const points: Record<number, { right: number; perSecond: number }> = {
   1: { right: 100, perSecond: 5 },
 }
-/** The longest name, in code units: it fits into a line of the scores on a phone. */
-export const nameMax = 16
 
 export interface Answer {
   readonly choice: number
@@ -25,8 +23,8 @@ export interface Answer {
 }
 
 export interface Quiz {
-  /** The players' names, by user. */
-  readonly names: ReadonlyMap<string, string>
+  /** The users that play. Their names are those of `observePeople`. */
+  readonly players: readonly string[]
   /** The users that have the quiz open. */
   readonly online: readonly string[]
   /** How many quizzes this party has played before the present one. */
@@ -55,13 +53,13 @@ export type Move =
 
 export type Action =
   | (Move & { readonly round: number })
-  | { readonly type: 'enter'; readonly name: string }
+  | { readonly type: 'enter' }
   | { readonly type: 'online'; readonly users: readonly string[] }
 
 const unplayed = { question: -1, endsAt: null, answers: questions.map(() => new Map<string, Answer>()) }
 
 export const rules: ReplicateOptions<Quiz, Action> = {
-  initial: { names: new Map(), online: [], round: 0, ...unplayed },
+  initial: { players: [], online: [], round: 0, ...unplayed },
   reduce: (quiz, action, context) => revealIfAnswered(apply(quiz, action, context)),
   online: (users) => ({ type: 'online', users }), // no question waits for a player who is gone
   version,
@@ -71,11 +69,8 @@ export const rules: ReplicateOptions<Quiz, Action> = {
 function apply(quiz: Quiz, action: Action, { user, time, madeAt = time }: ActionContext): Quiz {
   if ('round' in action && action.round !== quiz.round) return quiz
   switch (action.type) {
-    case 'enter': {
-      const objection = objectionTo(action.name, user, quiz)
-      if (objection) throw new Error(objection)
-      return { ...quiz, names: new Map(quiz.names).set(user, tidy(action.name)) }
-    }
+    case 'enter':
+      return quiz.players.includes(user) ? quiz : { ...quiz, players: [...quiz.players, user] }
     case 'answer': {
       const given = quiz.answers[action.question]
       const rates = points[action.version ?? version]
@@ -98,33 +93,6 @@ function apply(quiz: Quiz, action: Action, { user, time, madeAt = time }: Action
   }
 }
 
-/** Why this user cannot have that name, as a sentence for the player. Null if the name is free. */
-export function objectionTo(name: string, user: string, { names }: Quiz): string | null {
-  const key = keyOf(tidy(name))
-  if (key === '') return 'Enter a name.'
-  const taken = [...names].find(([other, theirs]) => other !== user && keyOf(theirs) === key)
-  return taken ? `“${taken[1]}” is taken. Choose another name.` : null
-}
-
-/** The name as the scores show it. The cut leaves no half of an emoji. */
-function tidy(name: string): string {
-  return name
-    .replace(/\s+/g, ' ')
-    .trim()
-    .slice(0, nameMax)
-    .replace(/\p{Surrogate}/gu, '')
-    .trim()
-}
-
-/** Equal for names that differ only in case, spaces, invisible characters or the encoding of an accent. */
-function keyOf(name: string): string {
-  return name
-    .normalize('NFKC')
-    .toLowerCase()
-    .toUpperCase()
-    .replace(/[\s\p{Default_Ignorable_Code_Point}]/gu, '')
-}
-
 /** The whole seconds that are left of a question at this time. */
 export function secondsUntil(endsAt: number, time: number): number {
   return Math.min(Math.max(Math.ceil((endsAt - time) / 1_000), 0), secondsToAnswer)
@@ -135,18 +103,18 @@ function revealIfAnswered(quiz: Quiz): Quiz {
   return quiz.endsAt !== null && given?.size && awaited(quiz).length === 0 ? { ...quiz, endsAt: null } : quiz
 }
 
-/** The names of the players who are online and have not answered the present question. */
-export function awaited({ names, online, answers, question }: Quiz): string[] {
-  return online.flatMap((user) => (answers[question]?.has(user) ? [] : (names.get(user) ?? [])))
+/** The players who are online and have not answered the present question. */
+export function awaited({ players, online, answers, question }: Quiz): string[] {
+  return players.filter((user) => online.includes(user) && !answers[question]?.has(user))
 }
 
 /** The players with their points, the best one first. An open question does not count yet, or it would be given away. */
-export function scores(quiz: Quiz): { user: string; name: string; score: number }[] {
+export function scores(quiz: Quiz): { user: string; score: number }[] {
   const solved = quiz.answers.slice(0, quiz.endsAt === null ? quiz.question + 1 : quiz.question)
   const scoreOf = (user: string): number =>
     solved.reduce((sum, given, question) => {
       const answer = given.get(user)
       return answer && answer.choice === questions[question]?.right ? sum + answer.worth : sum
     }, 0)
-  return [...quiz.names].map(([user, name]) => ({ user, name, score: scoreOf(user) })).sort((a, b) => b.score - a.score)
+  return quiz.players.map((user) => ({ user, score: scoreOf(user) })).sort((a, b) => b.score - a.score)
 }
