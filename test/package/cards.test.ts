@@ -13,6 +13,7 @@ import { copyTree } from '../../src/command/trees.js'
 import { isThorough } from '../thorough.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
+import { statusOf } from './bar.js'
 import { Device, expect, inTurn, playToEnd, printWait, timed } from './cards-party.js'
 
 /** Bound for what takes a minute on a quiet machine, ms. */
@@ -274,6 +275,7 @@ it.runIf(isThorough)(
     for (const { processes } of frozen) processes.wake()
     await timed('three phones wake, until they are back', () => expect(away).toHaveCount(0))
 
+    await expect(statusOf(laptop.page)).toHaveText('Saved')
     await laptop.closeTab()
     await allSay(phones, /The table is closed/)
     await timed('the only table opens again, until no phone waits', async () => {
