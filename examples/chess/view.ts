@@ -16,7 +16,7 @@ board.show(initial, null)
 addEventListener(
   'click',
   (event) => {
-    if (event.detail < 2 || byId('board').contains(event.target as Node)) return
+    if (event.detail < 2 || (event.target as Element).closest('#board, [data-comity-bar]')) return
     event.preventDefault()
     event.stopPropagation()
   },

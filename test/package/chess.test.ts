@@ -62,15 +62,18 @@ afterAll(async () => {
   await project.remove()
 })
 
-/** Opens an address in a browser of its own. The test fails if a page of that browser throws. */
-async function visit(url: string, device: object = laptop): Promise<Page> {
+/** Opens an address in a browser of its own. The test fails unless its pages throw just the errors of these names. */
+async function visit(url: string, device: object = laptop, thrown: readonly string[] = []): Promise<Page> {
   const context = await browser.newContext({ ...device, ignoreHTTPSErrors: true })
   context.setDefaultTimeout(timeout)
   const errors: Error[] = []
-  context.on('weberror', (thrown) => errors.push(thrown.error()))
+  context.on('weberror', (one) => errors.push(one.error()))
   onTestFinished(async () => {
     await context.close()
-    expect(errors).toEqual([])
+    expect(
+      errors.map(({ name }) => name),
+      errors.join('\n'),
+    ).toEqual(thrown)
   })
   const page = await context.newPage()
   await page.goto(url)
@@ -178,7 +181,7 @@ it(
     await button(ann, 'Ask to undo').dblclick()
     await expect(tab.getByText('You have asked Ben to undo a move.')).toBeVisible()
     await expect(button(tab, 'Accept')).toBeHidden()
-    await expect(button(ben, 'Accept')).toBeInViewport()
+    await expect(button(ben, 'Accept')).toBeInViewport({ ratio: 0.9 })
     await shoot(ben, 'phone-offer')
     await button(ben, 'Accept').dblclick()
     await allShow([ann, tab, ben, cy], 'e4 d5 exd5 c6')
@@ -317,7 +320,7 @@ it(
     const link = ann.url()
     await ann.goto('about:blank')
 
-    const ben = await visit(link.slice(0, -5), phone)
+    const ben = await visit(link.slice(0, -5), phone, ['RoomAuthError'])
     await expect(ben.getByText('This invite link is incomplete')).toBeInViewport()
     await shoot(ben, 'phone-cut-link')
     await ben.route(/\/signal\?/, (route) => route.abort())
