@@ -10,7 +10,7 @@ export function List({ notes }: { notes: Rooms }): ReactNode {
 
   function open(creating: Promise<ListedRoom>): void {
     setState('creating')
-    creating.then(({ link }) => (location.href = link), setState)
+    creating.then(({ invite }) => (location.hash = invite), setState)
   }
 
   function remove({ invite, hasUnsentWork }: ListedRoom): void {
@@ -26,7 +26,7 @@ export function List({ notes }: { notes: Rooms }): ReactNode {
       <ul>
         {listed.map((note) => (
           <li key={note.invite} className="row">
-            <a href={note.link}>{note.title || 'Untitled'}</a>
+            <a href={`#${note.invite}`}>{note.title || 'Untitled'}</a>
             {note.hasUnsentWork && <small>Not sent yet</small>}
             <button type="button" onClick={() => remove(note)}>
               Remove
