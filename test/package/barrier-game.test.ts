@@ -1,13 +1,12 @@
-/** The game of the guide's page on barriers, pasted into a plain Vite project, among people with phones. */
+/** The example rock-paper-scissors, copied into a plain Vite project, among people with phones. */
 import process from 'node:process'
 import { setTimeout as pass } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, it } from 'vitest'
 import { freePort } from '../../scripts/port.js'
-import { barrierGame } from '../recipes/blocks.js'
 import { isThorough } from '../thorough.js'
 import { atDesk, expect } from '../tools/desk.js'
 import { Project } from '../tools/project.js'
-import { enterAs, makePlainApp } from './plain-app.js'
+import { copyBarrierGame, enterAs, makePlainApp } from './plain-app.js'
 import { Visitor } from './visitors.js'
 
 /** How long a phone stays locked, ms: longer than a lease, after which any other arrival has ended. */
@@ -16,17 +15,12 @@ const lockedFor = isThorough ? 40_000 : 12_000
 const names = ['Ann', 'Ben', 'Cat']
 const statusOf = ({ page }: Visitor) => expect(page.getByRole('status'))
 
-describe.skipIf(process.platform === 'win32')("[S19] the guide's game", { timeout: 900_000 }, () => {
+describe.skipIf(process.platform === 'win32')('[S19] rock-paper-scissors', { timeout: 900_000 }, () => {
   let app: Project
   beforeAll(async () => {
     app = new Project()
     await makePlainApp(app)
-    app.write(
-      'src/main.tsx',
-      barrierGame()
-        .map(({ text }) => text)
-        .join('\n'),
-    )
+    copyBarrierGame(app, 'src/main.tsx')
   })
   afterAll(() => app.remove())
 
@@ -93,7 +87,7 @@ describe.skipIf(process.platform === 'win32')("[S19] the guide's game", { timeou
       }
     }))
 
-  // `src/mailbox/lasting-votes.test.ts` and the recipe's test have this story too.
+  // `src/mailbox/lasting-votes.test.ts` and the example's test have this story too.
   if (isThorough)
     it('passes each round among three who are online in turn, and counts it once', () =>
       play(3, async (people, link) => {

@@ -36,11 +36,11 @@ async function typeInTurns(a: Page, b: Page): Promise<void> {
 
 const stories: Record<string, Story> = {
   async locks(a, b) {
-    await follow(a, b, 'SaveAnn is editing', 'WaitingAnn is editing', 'Ben')
-    await field(a).fill('Monday')
-    await press(a, 'Save')
-    await shows(b, 'SaveBen is editing')
-    await expect(field(b)).toHaveValue('Monday')
+    await press(a, 'Present')
+    await follow(a, b, 'Ann presents', 'Ann presents', 'Ben')
+    await press(b, 'Present')
+    for (const name of ['Next slide', 'Stop']) await press(a, name)
+    await shows(b, 'Slide 2. Ben presents')
   },
   backups: (a, b) => follow(a, b, '1 written, 0 skipped', '1 written, 0 skipped'),
   ballots: (a, b) => follow(a, b, 'accepted. Votes: 1', 'accepted. Votes: 2'),
@@ -69,7 +69,10 @@ const stories: Record<string, Story> = {
     await press(a, 'Take 3')
     await shows(b, '18 sticks. Ben moves')
   },
-  guests: (a, b) => follow(a, b, 'Open http', 'Our plans'),
+  async guests(a, b) {
+    await press(a, 'Make a link')
+    await follow(a, b, 'Open http', 'Our plans')
+  },
   'hidden-cards': (a, b) => follow(a, b, 'Open http', /Your card is [1-9]/),
   async inspector(a, b) {
     await b.goto(a.url())

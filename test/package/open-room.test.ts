@@ -6,11 +6,10 @@ import { afterAll, beforeAll, it, onTestFinished } from 'vitest'
 import { chromiumArgs } from '../../scripts/chromium.js'
 import { freePort } from '../../scripts/port.js'
 import { testChromium } from '../chromium.js'
-import { barrierGame } from '../recipes/blocks.js'
 import { buildRelease, checkOut, isInHistory } from '../released/builds.js'
 import { expect as patient } from '../tools/desk.js'
 import { ours, Project } from '../tools/project.js'
-import { enterAs, makePlainApp } from './plain-app.js'
+import { copyBarrierGame, enterAs, makePlainApp } from './plain-app.js'
 
 const expect = patient.configure({ timeout: 60_000 })
 
@@ -63,12 +62,7 @@ beforeAll(async () => {
   app = new Project()
   await makePlainApp(app)
   app.write('src/notes.js', notes(withOpenRoom))
-  app.write(
-    'src/game.ts',
-    barrierGame()
-      .map(({ text }) => text)
-      .join('\n'),
-  )
+  copyBarrierGame(app, 'src/game.ts')
   app.write('index.html', html('/src/notes.js'))
   app.write('game.html', html('/src/game.ts'))
   const config = "{ plugins: [comity()], build: { rolldownOptions: { input: ['index.html', 'game.html'] } } }"

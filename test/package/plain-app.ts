@@ -1,7 +1,8 @@
 /** A Vite project without the starter, for the samples of the manual. Nothing is downloaded. */
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Page } from '@playwright/test'
+import { root } from '../../scripts/tree.js'
 import { blockOf } from '../recipes/blocks.js'
 import { pack } from '../tools/pack.js'
 import type { Project } from '../tools/project.js'
@@ -37,6 +38,13 @@ export async function makePlainApp(app: Project): Promise<void> {
   app.write('tsconfig.json', JSON.stringify({ compilerOptions, include: ['src'] }))
   app.write('vite.config.ts', blockOf('README.md', 'comity/vite').text)
   app.write('index.html', '<!doctype html><body><script type="module" src="/src/main.tsx"></script></body>')
+}
+
+/** Copies the example rock-paper-scissors into `app`. `main` is the path of the file that then runs the game. */
+export function copyBarrierGame(app: Project, main: string): void {
+  for (const file of ['rules.ts', 'game.ts', 'view.ts'])
+    app.write(`src/example/${file}`, readFileSync(join(root, 'examples/rock-paper-scissors', file), 'utf8'))
+  app.write(main, "import './example/view.ts'\n")
 }
 
 /** Answers the bar's question as a person who is new to the room. */

@@ -19,6 +19,12 @@ export function docPages(): string[] {
   return ['README.md', ...files.filter((file) => file.endsWith('.md') && !file.startsWith('docs/reference/api'))]
 }
 
+/** README, and the seven pages that it tells a newcomer to read. */
+export function firstPath(): string[] {
+  const links = readFileSync(join(root, 'README.md'), 'utf8').matchAll(/^\d\. \[.*\]\((.+)\)/gm)
+  return ['README.md', ...[...links].map(([, page = '']) => page)]
+}
+
 /** The path of a page, or the paths of a topic's pages in the guide and the reference. */
 export type Pages = string | readonly string[]
 
@@ -38,11 +44,6 @@ export function blockOf(page: Pages, quote: string): Block {
   if (!block) throw new Error(`no block of ${page} contains ${JSON.stringify(quote)}`)
   if (more.length > 0) throw new Error(`${more.length + 1} blocks of ${page} contain ${JSON.stringify(quote)}`)
   return block
-}
-
-/** The whole game of the guide's page on barriers: its lobby, and its rounds. */
-export function barrierGame(): [lobby: Block, rounds: Block] {
-  return [blockOf('docs/guide/barriers.md', 'function drawLobby'), blockOf('docs/guide/barriers.md', 'Scissors')]
 }
 
 /** The rows of the first table below a heading, as cells, without the head. Throws if there is none. */

@@ -19,6 +19,7 @@ async function share() {
     const [document, visit] = [blankPage(), vi.fn(party.network.page().visit)]
     const given = { document, visit, serveGuests: serve, join: () => room, location: new URL(link) }
     await party.soon(evaluate(blockOf(manual, "'/view'"), given))
+    await party.soon(Promise.resolve(document.querySelector('button')?.onclick?.(null as never)))
     return { text: () => document.body.textContent, visiting: (await visit.mock.results[0]?.value) as Visit }
   }
   const link = (await open('https://app.example.org/')).text().replace('Open ', '')

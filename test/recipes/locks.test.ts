@@ -43,67 +43,53 @@ describe.each([
   })
 })
 
-/** A page with the first sample, once it holds the lock. */
-async function openEditor(story: RecipeStory, tab: SimTab) {
+/** A page with the first sample, whose person has pressed "Present". */
+async function openTalk(story: RecipeStory, tab: SimTab, yourName = 'Ann') {
   const document = blankPage()
-  const started = story.start(tab, block('const labels'), { document })
-  await story.until(() => document.querySelector('button')?.textContent === 'Save')
-  const [input, button] = [...document.body.children] as [HTMLInputElement, HTMLButtonElement]
-  return { started, input, button }
+  await story.run(tab, block("'talk'"), { document, yourName })
+  type Parts = [Element, HTMLButtonElement, HTMLButtonElement, Element]
+  const [slide, button, next, hint] = [...document.body.children] as Parts
+  button.click()
+  await story.pass(1_000)
+  return { button, next, shown: () => [slide, button, hint].map(({ textContent }) => textContent) }
 }
 
-it('joins and saves under the lock, and the next holder begins with that text', async () => {
-  const { story, a, b } = await threeTabs('plain')
-  const { started, input, button } = await openEditor(story, a)
-  input.value = 'edited'
-  button.click()
-  await story.end(started)
-  expect([(await openEditor(story, b)).input.value, button.textContent]).toEqual(['edited', 'Done'])
-})
-
-it('a waiting page names the holder, and the next one', async () => {
+it('a waiting page names the holder, and goes on from its last slide', async () => {
   const story = new RecipeStory('holder')
   const [a, b] = (await story.open(1, 1)) as [SimTab, SimTab]
-  const { button } = await openEditor(story, a)
-  const document = blankPage()
-  story.start(b, block('const labels'), { document, yourName: 'Ben' })
-  await story.until(() => document.body.textContent === 'WaitingAnn is editing')
-  button.click()
-  await story.until(() => document.body.textContent === 'SaveBen is editing')
+  const [ann, ben] = [await openTalk(story, a), await openTalk(story, b, 'Ben')]
+  expect([ben.shown(), ben.next.disabled]).toEqual([['Slide 1. Ann presents', 'Waiting', ''], true])
+  for (const button of [ann.next, ann.next, ann.button]) button.click()
+  await story.pass(1_000)
+  expect([ann.shown(), ann.next.disabled]).toEqual([['Slide 3. Ben presents', 'Present', ''], true])
+  expect([ben.shown(), ben.next.disabled]).toEqual([['Slide 3. Ben presents', 'Stop', ''], false])
 })
 
-it.each(endings)('the first sample holds its lock during the save, and none after %s', async (ending) => {
-  const { story, a, b } = await threeTabs(ending)
-  const { started, button } = await openEditor(story, a)
-  const work = new Work()
-  vi.spyOn(a.page.room.store, 'set').mockImplementationOnce(() => work.run().then(() => 1))
-  button.click()
-  await story.until(() => work.isBegun)
-  expect(await heldNames(story, b)).toEqual(['paragraph-3'])
-  await work.end(story, a, started, ending)
-  expect(await heldNames(story, b)).toEqual([])
-})
-
-it('a callback that has lost its lock hears that, and saves nothing', async () => {
+it('a page that has lost its lock says so, turns no slide, and can ask again', async () => {
   const { story, a, b } = await threeTabs('late')
-  const { started, button } = await openEditor(story, a)
-  await story.acquire(b, 'paragraph-3', { steal: true })
-  await expect(story.end(started)).rejects.toMatchObject({ name: 'AbortError' })
-  expect(button).toMatchObject({ textContent: 'Lock lost', disabled: true })
-  button.disabled = false
-  button.click()
+  const { button, next, shown } = await openTalk(story, a)
+  const thief = await story.acquire(b, 'stage', { steal: true })
   await story.pass(500)
-  expect(await story.settle(b.page.room.store.get('paragraph-3'))).toBeUndefined()
+  expect([shown().slice(1), next.disabled]).toEqual([['Present', 'You have lost the lock'], true])
+  next.disabled = false
+  next.click()
+  await story.pass(500)
+  expect(await story.settle(b.page.room.store.get('slide'))).toBeUndefined()
+  button.click()
+  await story.settle(thief.release())
+  await story.until(() => button.textContent === 'Stop')
+  expect(await heldNames(story, b)).toEqual(['stage'])
 })
 
 it('a holder that is cut off pauses before the next one gets the lock', async () => {
   const story = new RecipeStory('unsure', { registrar: true })
   const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
   await story.pass(3_000)
-  const { input, button } = await openEditor(story, a)
+  const { next } = await openTalk(story, a)
+  expect(next.disabled).toBe(false)
   story.cutOff(a, [b, c])
-  await story.settle(b.page.room.locks.acquire('paragraph-3'), 30_000)
-  expect([input.disabled, button.textContent]).toEqual([true, 'Paused: no connection'])
+  await story.settle(b.page.room.locks.acquire('stage'), 30_000)
+  expect(next.disabled).toBe(true)
 })
 
 it('each variant of a request runs its callback, and leaves nothing held', async () => {

@@ -1,8 +1,9 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { editKey, type WatchPosition } from '../../src/index.js'
+import type { WatchPosition } from '../../src/index.js'
 import { planTrip } from '../../src/mailbox/test-trip.js'
 import { createNetwork } from '../../src/testing/index.js'
 import {
+  blankPage,
   blockOf,
   evaluate,
   failing,
@@ -44,29 +45,49 @@ it('pages that add to the score at once lose no point, and each shows the sum', 
   expect(button.textContent).toBe('Score: 4')
 })
 
-it('one of two pages edits the title, and the other keeps its draft and can type once the holder has left', async () => {
-  const { story, a, b } = await threeTabs('title')
-  const open = async (tab: typeof a) => {
-    const input = { value: '', readOnly: false, onfocus() {}, oninput() {}, onblur() {} }
-    const showNotSaved = vi.fn()
-    await story.run(tab, block('editKey'), { input, showNotSaved, editKey })
-    const type = (value: string) => {
-      input.onfocus()
-      Object.assign(input, { value }).oninput()
-      return story.pass(500)
+/** Two pages with the notes, which have one section. */
+async function openNotes(seed: string) {
+  const { story, a, b } = await threeTabs(seed)
+  const open = async (tab: typeof a, yourName: string) => {
+    const document = blankPage()
+    await story.run(tab, block('editKey'), { document, yourName })
+    const field = (index = 0) => document.querySelectorAll('textarea')[index] as HTMLTextAreaElement
+    return {
+      field,
+      texts: () => [...document.querySelectorAll('textarea')].map(({ value }) => value),
+      hint: () => document.querySelector('p')?.textContent,
+      type: (value: string, index = 0) => Object.assign(field(index), { value }).oninput?.(null as never),
+      press: (text: string) =>
+        [...document.querySelectorAll('button')].find((one) => one.textContent === text)?.click(),
     }
-    return { input, showNotSaved, type }
   }
-  const [ann, ben] = [await open(a), await open(b)]
-  await ann.type('of Ann')
-  await ben.type('of Ben')
-  expect(ben.input).toMatchObject({ value: 'of Ann', readOnly: true })
-  expect(ben.showNotSaved.mock.calls).toEqual([['of Ben']])
-  ann.input.onblur()
+  const [ann, ben] = [await open(a, 'Ann'), await open(b, 'Ben')]
+  ann.press('Add a section')
   await story.pass(500)
-  expect(ben.input.readOnly).toBe(false)
-  await ben.type('of both')
-  expect([ann.input.value, ben.input.readOnly]).toEqual(['of both', false])
+  return { story, ann, ben }
+}
+
+it('of two people who type into a section at once, one gets a section of her own, and an idle edit ends', async () => {
+  const { story, ann, ben } = await openNotes('sections')
+  const first = Date.now()
+  await vi.waitUntil(() => Date.now() > first, { interval: 1 })
+  ben.press('Add a section')
+  await story.pass(500)
+  ben.type('last', 1)
+  const fields = [ben.field(0), ben.field(1)]
+  ann.type('of Ann')
+  await story.pass(500)
+  ben.type('of Ben')
+  await story.pass(500)
+  for (const { texts } of [ann, ben]) expect(texts()).toEqual(['of Ann', 'My version: of Ben', 'last'])
+  expect([ben.field().readOnly, ben.hint()]).toEqual([true, expect.stringMatching(/ is editing$/)])
+  expect([ben.field(0) === fields[0], ben.field(2) === fields[1]]).toEqual([true, true])
+  await story.pass(5_000)
+  expect([ben.field().readOnly, ben.hint()]).toEqual([false, ''])
+  ben.type('of both')
+  ben.press('Remove')
+  await story.pass(500)
+  for (const { texts } of [ann, ben]) expect(texts()).toEqual(['My version: of Ben', 'last'])
 })
 
 it('of an offline and an online person, only one buys the last item', async () => {

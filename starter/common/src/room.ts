@@ -10,8 +10,8 @@ const { servers, relays, stun } = meeting
 /** Each invite link leads to a different private room of this name. */
 export const name = 'stand-up'
 
+/** comity-app.ts adds these to each call of `openRoom` and `roomsOf`. */
 export const options: OpenRoomOptions = {
-  askName: true,
   // The first server keeps an encrypted copy of the room, so work reaches people who are not online together.
   server: servers[0] ?? false,
   // The bar's menu has "Earlier versions". Deleted content then stays on that server for 30 days, encrypted.

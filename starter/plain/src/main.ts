@@ -3,8 +3,7 @@ import { observePeople, openRoom } from 'comity/app'
 import { invitePhone } from './invite.ts'
 import { describeMicrophone } from './microphone.ts'
 import { showNote } from './note.ts'
-import { keepForOffline } from './offline.ts'
-import { meeting, name, options } from './room.ts'
+import { meeting, name } from './room.ts'
 
 const element = (id: string) => document.getElementById(id) as HTMLElement
 
@@ -51,9 +50,9 @@ const main = document.querySelector('main') as HTMLElement
 main.appendChild(document.createElement('h1')).textContent = 'Stand-up'
 
 // Comity's bar asks for a name, and has the status line, the invite link and this browser's rooms.
-const room = await openRoom(name, options)
+// room.ts has the other options.
+const room = await openRoom(name, { askName: true })
 main.append((document.querySelector('template') as HTMLTemplateElement).content)
 showNote(room, element('note'))
 showMicrophone(room)
 showInvite(room)
-keepForOffline(room)

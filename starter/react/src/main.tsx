@@ -3,14 +3,14 @@ import { RoomProvider } from 'comity/react'
 import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
 import { App } from './app.tsx'
-import { keepForOffline } from './offline.ts'
-import { name, options } from './room.ts'
+import { name } from './room.ts'
 
 const root = createRoot(document.querySelector('main') as HTMLElement)
 root.render(<h1>Stand-up</h1>)
 
 // Comity's bar asks for a name, and has the status line, the invite link and this browser's rooms.
-const room = await openRoom(name, options)
+// room.ts has the other options.
+const room = await openRoom(name, { askName: true })
 root.render(
   <StrictMode>
     <RoomProvider room={room}>
@@ -18,4 +18,3 @@ root.render(
     </RoomProvider>
   </StrictMode>,
 )
-keepForOffline(room)

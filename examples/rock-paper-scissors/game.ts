@@ -1,0 +1,103 @@
+/** Rock-paper-scissors for two or more. A reducer has the seats and the score, and a barrier hides the moves of a round. */
+import type { Room } from 'comity'
+import { observePeople } from 'comity/app'
+import { replicate } from 'comity/reducer'
+import { beats, initial, reduce, type Step, scoreOf, winnersOf } from './rules.js'
+
+/** A move counts once for each person, and stays through sleep and a closed tab until its round ends. */
+const lasting = { count: 'users', lasting: true, timeout: Infinity } as const
+
+/** Draws the game into `parent`, and seats this page's person. Resolves once the match has loaded. */
+export async function showGame(room: Room, parent: HTMLElement): Promise<void> {
+  const add = <Tag extends keyof HTMLElementTagNameMap>(tag: Tag) =>
+    parent.appendChild(parent.ownerDocument.createElement(tag))
+  const addButton = (textContent: string, onclick: () => void) => Object.assign(add('button'), { textContent, onclick })
+  const [board, hint, notice] = [add('pre'), add('p'), add('aside')]
+
+  const people = observePeople(room)
+  const match = replicate(room, 'match', {
+    initial,
+    reduce,
+    // A merge can drop a seat that was taken while the others began.
+    onDropped({ action }) {
+      if (action.type === 'sit') notice.textContent = 'The game has begun without you'
+    },
+  })
+  await match.loaded
+
+  const nameOf = (user: string) => people.current.get(user)?.name ?? '…'
+  const showError = (error: Error) => notice.replaceChildren(error.message)
+  const send = (step: Step) => match.dispatch({ ...step, table: match.confirmed.table }).catch(showError)
+
+  // A barrier keeps its options while it has a move, so each set of players gets a barrier of its own.
+  const barrier = () =>
+    room.barrier<string>(`moves/${match.confirmed.table}`, { ...lasting, parties: match.confirmed.seats.length })
+  const view = () => barrier().observe()
+  const roundOf = (phase: number) => `${match.confirmed.table}/${phase}`
+  const hasMoved = (user: string) => view().current.parties.some((party) => party.user === user)
+  const isPlaying = (user: string) => hasMoved(user) || people.current.get(user)?.isHere === true
+  /** The round of this page's last move. */
+  let sentIn = ''
+
+  const choices = Object.keys(beats).map((value) => addButton(value, () => move(value)))
+  const skip = addButton('', () => send({ type: 'keep', seats: match.confirmed.seats.filter(isPlaying) }))
+  const start = addButton('Start', () => send({ type: 'start' }))
+  const reset = addButton('New game', () => send({ type: 'reset' }))
+
+  function move(value: string): void {
+    sentIn = roundOf(view().current.phase)
+    draw()
+    barrier()
+      .wait({ value })
+      .catch((error) => {
+        sentIn = ''
+        draw()
+        showError(error)
+      })
+  }
+
+  function draw(): void {
+    const { seats, isOn } = match.confirmed
+    start.hidden = isOn
+    reset.hidden = !isOn
+    for (const button of [...choices, skip]) button.hidden = !isOn || !seats.includes(room.user)
+    if (isOn) drawRound()
+    else drawLobby()
+  }
+
+  function drawLobby(): void {
+    const { seats } = match.confirmed
+    start.disabled = seats.length < 2
+    board.textContent = `Players: ${seats.map(nameOf).join(', ')}`
+    hint.textContent = ''
+    if (!seats.includes(room.user) && match.pending === 0) send({ type: 'sit' })
+  }
+
+  function drawRound(): void {
+    const { seats, winners } = match.confirmed
+    const { phase, parties, last, isLive } = view().current
+    const lineOf = (user: string) =>
+      `${nameOf(user)}: ${scoreOf(match.confirmed, user)} ${last?.values.get(user) ?? ''}`
+    board.textContent = seats.map(lineOf).join('\n')
+
+    const isSent = sentIn === roundOf(phase)
+    if (hasMoved(room.user)) hint.textContent = `Round ${phase}: you have moved`
+    else hint.textContent = `Round ${phase}: ${isSent ? 'sending your move' : `${parties.length} moved`}`
+    for (const button of choices) button.disabled = !view().isLoaded || hasMoved(room.user) || isSent
+
+    const gone = seats.filter((user) => !isPlaying(user))
+    skip.textContent = `Go on without ${gone.map(nameOf).join(', ')}`
+    if (!isLive || gone.length === 0 || seats.length - gone.length < 2) skip.hidden = true
+
+    if (!isLive || !last || roundOf(last.phase) in winners || match.pending > 0) return
+    send({ type: 'score', round: roundOf(last.phase), users: winnersOf(last.values) })
+  }
+
+  let stop = (): void => {}
+  match.subscribe(() => {
+    stop()
+    if (match.confirmed.isOn) stop = view().subscribe(draw)
+    draw()
+  })
+  people.subscribe(draw)
+}
