@@ -4,6 +4,7 @@ import { blockOf } from '../recipes/blocks.js'
 import { expect, test } from './kit.js'
 
 declare const uploadPhoto: (file: Blob) => Promise<void>
+declare const smallPictureOf: (file: Blob) => Promise<Blob>
 
 test("an upload has the upright picture alone, and a proxy's 413 reads as too large", async ({ page }) => {
   const blocks = ['const formats', 'function pictureOf', 'function uploadPhoto'].map(
@@ -28,4 +29,32 @@ test("an upload has the upright picture alone, and a proxy's 413 reads as too la
   }, exif)
   expect(sent).toMatchObject({ refusal: expect.stringContaining('too-large'), width: 20, height: 40 })
   expect(sent.text).not.toMatch(/Exif|position|video clip/)
+})
+
+test('a picture for the room is scaled down until 50 fit into a version, also one of pure noise', async ({ page }) => {
+  const [formats, picture, album] = ['const formats', 'function pictureOf', 'followIds'].map(
+    (quote) => blockOf('docs/reference/photos.md', quote).text,
+  )
+  const small = /^async function smallPictureOf.*?^}/ms.exec(album ?? '')?.[0]
+  await page.goto('/test/browser/pages/storage.html')
+  await page.addScriptTag({ content: transformSync([formats, picture, small].join('\n'), { loader: 'ts' }).code })
+  const { before, after, width, corner } = await page.evaluate(async () => {
+    const noise = new ImageData(1600, 1200)
+    // The top rows stay transparent.
+    for (let i = noise.data.length / 10; i < noise.data.length; i++)
+      noise.data[i] = i % 4 < 3 ? Math.random() * 256 : 255
+    const canvas = new OffscreenCanvas(noise.width, noise.height)
+    const context = canvas.getContext('2d')
+    context?.putImageData(noise, 0, 0)
+    const file = await canvas.convertToBlob()
+    const picture = await smallPictureOf(file)
+    const image = await createImageBitmap(picture)
+    context?.drawImage(image, 0, 0)
+    const corner = [...(context?.getImageData(0, 0, 1, 1).data ?? [])]
+    return { before: file.size, after: picture.size, width: image.width, corner }
+  })
+  expect(before).toBeGreaterThan(1_500_000)
+  expect(50 * after).toBeLessThan(8 * 2 ** 20)
+  expect(width).toBeGreaterThan(500)
+  expect(corner).toEqual([255, 255, 255, 255])
 })

@@ -2,20 +2,21 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Doc } from 'yjs'
 import { createParty } from '../../src/guests/test-party.js'
+import { LimitedStorage, planOffice } from '../../src/versions/test-office.js'
 import { ComityProvider, GuestProvider } from '../../src/yjs/index.js'
 import { isThorough } from '../thorough.js'
 import { blockOf, evaluate, type Given, itRunsEveryBlock } from './harness.js'
 
 const page = 'docs/reference/photos.md'
 const block = (quote: string) => blockOf(page, quote)
-const checks = () => evaluate<Given>(block('const formats'), {}, '{ photoBytes, imageType }')
+const checks = () => evaluate<Given>(block('const formats'), {}, '{ imageType }')
 
 /** The recipe's `pictureOf` with a canvas that gives back its input. `test/browser/photos.spec.ts` has a real one. */
 async function copyingPictureOf() {
   const createImageBitmap = async (file: Blob) => ({ file, width: 1, height: 1, close() {} })
   class OffscreenCanvas {
     file?: Blob
-    getContext = () => ({ drawImage: ({ file }: { file: Blob }) => Object.assign(this, { file }) })
+    getContext = () => ({ fillRect() {}, drawImage: ({ file }: { file: Blob }) => Object.assign(this, { file }) })
     convertToBlob = () => this.file
   }
   return evaluate(block('function pictureOf'), { ...(await checks()), createImageBitmap, OffscreenCanvas }, 'pictureOf')
@@ -30,7 +31,7 @@ const badFiles = [
   ['not-a-photo', new Blob(['<!doctype html><script>alert(1)</script>'], { type: 'image/png' })],
   ['not-a-photo', new Blob(['<svg xmlns="http://www.w3.org/2000/svg" onload="alert(1)"/>'], { type: 'image/svg+xml' })],
   ['not-a-photo', new Blob([])],
-  ['too-large', jpeg(10_000_001)],
+  ['too-large', jpeg(150_001)],
 ] as const
 
 // `test/tools/team/refusals.ts` tests the routes themselves.
@@ -90,7 +91,7 @@ describe('without a server', () => {
     const { member, guest, soon, until } = await createParty()
     const [author, other] = [await member('ann'), await member('bob')]
     const [ann, bob] = [await openAlbum(author), await openAlbum(other)]
-    const files = Array.from({ length: 20 }, () => jpeg(isThorough ? 2_000_000 : 20_000))
+    const files = Array.from({ length: 20 }, () => jpeg(isThorough ? 150_000 : 20_000))
     for (const file of files) await ann.addPhoto(file)
     await until(() => bob.shown.size === 20, 120_000)
     await soon(author.room.leave())
@@ -108,6 +109,15 @@ describe('without a server', () => {
     bob.ids.delete(0)
     await until(() => !client.shown.has(first))
     for (const { showWarning } of [ann, bob, client]) expect(showWarning.mock.calls).toEqual([])
+  }, 300_000)
+
+  it('a version has a full album of the largest pictures', async () => {
+    const { enter, done } = await planOffice(new LimitedStorage())
+    const { room, versions, list } = await enter('ann')
+    const album = await openAlbum({ room, guests: { shareDocument() {} } })
+    for (let count = 0; count < 50; count++) await album.addPhoto(jpeg(150_000))
+    const id = await done(versions.save())
+    expect((await list()).find((version) => version.id === id)?.bytes).toBeGreaterThan(50 * 150_000)
   }, 300_000)
 
   it('a bad file is refused by name, and is not shown if another page has skipped the checks', async () => {
