@@ -75,6 +75,8 @@ async function pasteQuiz({ a, b, start }: Desk, app: Project): Promise<void> {
     app.read('index.html').includes('main.tsx') ? 'src/main.tsx' : 'src/main.ts',
     blockOf('docs/guide/choosing.md', 'buzzer').text,
   )
+  // The sample meets where this file says.
+  app.write('.env.production', 'VITE_SIGNALING=/signal')
   await app.run('npm', 'run', 'build')
   const { url } = await start('run', 'preview', '--', '--host', '127.0.0.1', '--port', String(await freePort()))
   await a.goto(url)

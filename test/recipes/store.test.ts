@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { WatchPosition } from '../../src/index.js'
-import { planTrip } from '../../src/mailbox/test-trip.js'
+import { planTrip, planWitnessedTrip } from '../../src/mailbox/test-trip.js'
 import { createNetwork } from '../../src/testing/index.js'
 import {
   blankPage,
@@ -88,6 +88,38 @@ it('of two people who type into a section at once, one gets a section of her own
   ben.press('Remove')
   await story.pass(500)
   for (const { texts } of [ann, ben]) expect(texts()).toEqual(['My version: of Ben', 'last'])
+})
+
+it.each([500, 13_000])('both texts stay if a person types %i ms after the editor has locked his phone', async (ms) => {
+  const { network, done, until } = await planWitnessedTrip()
+  const open = async (yourName: string) => {
+    const [page, document] = [network.page(yourName), blankPage()]
+    // No edit ends by being idle, since the phone is locked.
+    await done(evaluate(block('editKey'), { join: page.join, document, yourName, setTimeout() {} }))
+    const fields = () => [...document.querySelectorAll('textarea')]
+    const type = (value: string) =>
+      Object.assign(fields()[0] as HTMLTextAreaElement, { value }).oninput?.(null as never)
+    return { page, document, fields, type, texts: () => fields().map(({ value }) => value) }
+  }
+  const [ann, ben] = [await open('Ann'), await open('Ben')]
+  await network.advance(3_000)
+  ann.document.querySelector('button')?.click()
+  await until(() => ben.fields().length > 0)
+  ben.type('Budget')
+  await until(() => ann.texts()[0] === 'Budget')
+  ben.page.freeze(16_000)
+  await network.advance(ms)
+  const waited = await until(() => !ann.fields()[0]?.readOnly)
+  ann.type('Minutes')
+  await network.advance(16_000 - ms - waited)
+  ben.type('Budget?')
+  await network.advance(30_000)
+  for (const { texts } of [ann, ben])
+    expect(
+      texts()
+        .map((text) => text.replace('My version: ', ''))
+        .sort(),
+    ).toEqual(['Budget?', 'Minutes'])
 })
 
 it('of an offline and an online person, only one buys the last item', async () => {
