@@ -79,7 +79,7 @@ it('of two people who type into a section at once, one gets a section of her own
   await story.pass(500)
   ben.type('of Ben')
   await story.pass(500)
-  for (const { texts } of [ann, ben]) expect(texts()).toEqual(['of Ann', 'My version: of Ben', 'last'])
+  for (const { texts } of [ann, ben]) expect(texts()).toEqual(['of Ann', 'Typed at the same time: of Ben', 'last'])
   expect([ben.field().readOnly, ben.hint()]).toEqual([true, expect.stringMatching(/ is editing$/)])
   expect([ben.field(0) === fields[0], ben.field(2) === fields[1]]).toEqual([true, true])
   await story.pass(5_000)
@@ -87,7 +87,7 @@ it('of two people who type into a section at once, one gets a section of her own
   ben.type('of both')
   ben.press('Remove')
   await story.pass(500)
-  for (const { texts } of [ann, ben]) expect(texts()).toEqual(['My version: of Ben', 'last'])
+  for (const { texts } of [ann, ben]) expect(texts()).toEqual(['Typed at the same time: of Ben', 'last'])
 })
 
 it.each([500, 13_000])('both texts stay if a person types %i ms after the editor has locked his phone', async (ms) => {
@@ -117,7 +117,7 @@ it.each([500, 13_000])('both texts stay if a person types %i ms after the editor
   for (const { texts } of [ann, ben])
     expect(
       texts()
-        .map((text) => text.replace('My version: ', ''))
+        .map((text) => text.replace('Typed at the same time: ', ''))
         .sort(),
     ).toEqual(['Budget?', 'Minutes'])
 })
