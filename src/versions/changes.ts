@@ -14,6 +14,13 @@ export type Changes = Readonly<Record<'keys' | 'variables' | 'documents', readon
 
 /** The tickets of guests have to stay revoked, and a game's keys belong to its reducer. */
 const ofLibrary = /^(comity:|reducer\/)/
+/** The key of a booking: a calendar's guard, which each booking writes, and an id. */
+const ofBooking = /^(.+booking:)[\w-]+$/s
+
+/** The guard of the calendar that a key seems to be a booking of. Mistaking an app's key for one does no harm. */
+export function calendarOf(key: string): string | undefined {
+  return ofBooking.exec(key)?.[1]
+}
 
 /** The differences that a restore of `old` writes. `queues` are prefixes: their tasks stay, so that none runs twice. */
 export function changesBetween(

@@ -6,7 +6,7 @@ import { reducerPrefixOf } from '../shared/reducer-copy.js'
 import { changesBetween } from './changes.js'
 import { mailboxOf } from './room-saving.js'
 import { Shelf } from './shelf.js'
-import { readBackup } from './state.js'
+import { readBackup, readOwnExport } from './state.js'
 import type { Versions } from './types.js'
 
 export interface Effects {
@@ -27,7 +27,7 @@ export async function effectsOf<P, S>(room: Room<P, S>, versions: Versions, id: 
   // This shelf only reads, and `versions` reports the damaged copies.
   const shelf = new Shelf(mailboxOf(room).spare(), Number.POSITIVE_INFINITY, () => {})
   const [exported, queues, { held }] = await Promise.all([room.export(), shelf.queues(), room.locks.query()])
-  const present = readBackup(exported)
+  const present = readOwnExport(exported)
   const keys = changesBetween(old, present, queues).keys.map(({ name }) => name)
   const holders = held.filter((lock) => lock.user !== room.user && keys.some((key) => covers(lock, key)))
   const stays: Effects['stays'] = []

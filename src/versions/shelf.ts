@@ -80,12 +80,20 @@ export class Shelf {
     const isFiled = last?.digest === digest && last.endedAt === undefined && (!label || label === last.label)
     let id = isFiled ? last.id : undefined
     const queues = this.#ownQueues.size > 0 ? [...this.#ownQueues].slice(-queuesMax) : undefined
+    const hasNewQueue = isFiled && queues?.some((prefix) => !last.queues?.includes(prefix))
+    if (hasNewQueue)
+      this.#entries.set(last.id, {
+        ...last,
+        queues: [...new Set([...(last.queues ?? []), ...(queues ?? [])])].slice(-queuesMax),
+      })
     try {
       id ??= await this.#put({ at: await this.now(), user, label, digest, size, queues }, body, [])
       return id
     } finally {
       // After a refusal this may make room for the next try. The version counts also without an index.
-      await this.tidy([], !isFiled && id !== undefined).catch((error: Error) => id && this.#onError(error))
+      await this.tidy([], hasNewQueue || (!isFiled && id !== undefined)).catch(
+        (error: Error) => id && this.#onError(error),
+      )
     }
   }
 

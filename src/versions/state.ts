@@ -1,8 +1,9 @@
 /** Turns an export into the content of a version. */
 import { InvalidExportError } from '../client/errors.js'
+import type { NamedValues } from '../contract/backup.js'
 import { type Backup, decodeBackup, encodeBackup } from '../host/backup/format.js'
 import { idOf } from '../mailbox/seal.js'
-import { compareStrings, encode } from '../shared/codec.js'
+import { compareStrings, decode, encode } from '../shared/codec.js'
 import { joinUpdates } from '../shared/join-updates.js'
 import { isPerson } from '../shared/people.js'
 import { decodeValue, encodeValue } from '../shared/value.js'
@@ -19,7 +20,30 @@ export interface State {
 
 /** A damaged update of a document is left out, since no editor shows it either. */
 export async function stateOf(exported: Uint8Array): Promise<State> {
-  const { keys, counters, variables: all, documents: raw = [] } = readBackup(exported)
+  const backup = readOwnExport(exported)
+  const { keys, counters } = backup
+  const { variables, documents, size } = contentOf(backup)
+  const sorted = [...keys].sort(([a], [b]) => compareStrings(a, b))
+  const joined = documents.map(({ name, update }) => [name, encodeValue([update])] as const)
+  return {
+    body: encodeBackup({ revision: 0, keys, counters, variables, documents: joined }),
+    digest: await idOf(encode([sorted, counters, variables, documents.map(({ mark }) => mark)])),
+    size,
+  }
+}
+
+/** The `size` that `stateOf` would give, at a part of its cost. */
+export function sizeOf(exported: Uint8Array): number {
+  return contentOf(readOwnExport(exported)).size
+}
+
+interface Content {
+  readonly variables: NamedValues
+  readonly documents: readonly { readonly name: string; readonly update: Uint8Array; readonly mark: unknown }[]
+  readonly size: number
+}
+
+function contentOf({ keys, variables: all, documents: raw = [] }: Backup): Content {
   // A restore must not take the name of a person who has come since.
   const variables = all.filter(([name]) => !isPerson(name))
   const documents = raw.flatMap(([name, bytes]) => {
@@ -30,14 +54,18 @@ export async function stateOf(exported: Uint8Array): Promise<State> {
     const ends = [...structs].map(([client, all]) => [client, all.reduce((sum, { length }) => sum + length, 0)])
     return structs.size > 0 ? [{ name, update, size, mark: [name, ends, [...deletions]] }] : []
   })
-  const sorted = [...keys].sort(([a], [b]) => compareStrings(a, b))
   const sizes = [...keys, ...variables].map(([name, value]) => name.length + value.length)
-  const joined = documents.map(({ name, update }) => [name, encodeValue([update])] as const)
   return {
-    body: encodeBackup({ revision: 0, keys, counters, variables, documents: joined }),
-    digest: await idOf(encode([sorted, counters, variables, documents.map(({ mark }) => mark)])),
+    variables,
+    documents,
     size: [...sizes, ...documents.map(({ size }) => size)].reduce((sum, size) => sum + size, 0),
   }
+}
+
+/** For an export that this page has just made. It skips the checks of `readBackup`, which take most of its time. */
+export function readOwnExport(exported: Uint8Array): Backup {
+  const [, format, , body] = decode(exported) as [string, number, number, Uint8Array]
+  return format === 1 ? (decode(body) as Backup) : readBackup(exported)
 }
 
 /** Throws `InvalidExportError`. */

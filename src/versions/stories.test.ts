@@ -40,8 +40,8 @@ it('two people restore at once, and the text is there once', async () => {
   expect([await ann.content(), await ben.content()]).toEqual([good, good])
 })
 
-/** Ms after its start. A restore takes about 170 in this network. */
-const instants = Array.from({ length: 40 }, (_, i) => i * 5)
+/** Ms after its start. A restore takes about 400 in this network. */
+const instants = Array.from({ length: 40 }, (_, i) => i * 10)
 
 it.each(everyNth(instants, 8, 4))(
   'a restore is cut off after %i ms and repeated: the text is there once',
@@ -223,7 +223,7 @@ it('`ready` covers the state before a migration, and `only` restores a part of i
   expect(await ann.content()).toEqual({ ...junk, keys: { a: 1, b: 2 } })
 })
 
-it('a version is a backup that another room imports, and the tasks of a queue keep their order', async () => {
+it('a version is a backup that another room imports, and restored keys keep their order', async () => {
   const { enter, done, network } = await planOffice()
   const ann = await enter('ann')
   for (const key of ['jobs/c', 'jobs/a', 'jobs/b']) await ann.set(key, 1)

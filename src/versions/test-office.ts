@@ -58,8 +58,8 @@ export class LimitedStorage implements MailboxStorage {
   }
 }
 
-export async function planOffice(where: string | MailboxStorage = '/signal', seed = 'versions') {
-  const trip = await planTrip(where, { seed })
+export async function planOffice(where: string | MailboxStorage = '/signal', seed = 'versions', latency = 10) {
+  const trip = await planTrip(where, { seed, latency })
   const { network, done, until } = trip
   const errors: Error[] = []
   trip.doubles.keepsDocuments = true

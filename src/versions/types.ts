@@ -42,7 +42,7 @@ export interface Versions {
    * a migration. Never rejects.
    */
   readonly ready: Promise<void>
-  /** Resolves with the versions, the newest first. */
+  /** Resolves with the versions, the newest first. Files the room before a recent loss first, if that is still due. */
   list(): Promise<Version[]>
   /**
    * Files the room as it is now, and resolves with the version's id. That is the newest version's if the room has not
@@ -54,9 +54,11 @@ export interface Versions {
   /** Deletes these versions for all members. Ignores unknown ids. */
   delete(ids: readonly string[]): Promise<void>
   /**
-   * Takes keys, variables and Yjs documents back to that version, by new writes and deletions. Counters, games and the
-   * tickets of guests stay as they are. Files the room first, and resolves with that version's id once the server has
-   * all writes: a restore of that id is the undo. It is not atomic. If it rejects, as a write or a lock can, repeat it.
+   * Takes keys, variables and Yjs documents back to that version, by new writes and deletions. Counters, games, queues
+   * and the tickets of guests stay as they are. An `editKey` of a key that changes ends as `lost`. Files the room first,
+   * and resolves with that version's id once the server has all writes: a restore of that id is the undo. It is not
+   * atomic. If it rejects, as a write or a lock can, repeat it. The code is `update-refused` if others book without a
+   * pause in a calendar that it changes.
    */
   restore(id: string, options?: RestoreOptions): Promise<string>
 }

@@ -8,9 +8,12 @@ import { freePort } from '../../scripts/port.js'
 import type { Room } from '../../src/index.js'
 import type { Versions } from '../../src/versions/index.js'
 import { testChromium } from '../chromium.js'
+import { everyNth } from '../thorough.js'
 import { expect as patient } from '../tools/desk.js'
+import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
 import { askToRestore, openVersions, statusOf } from './bar.js'
+import { copyReactStarter, createOffline } from './offline-starter.js'
 import { enterAs, makePlainApp } from './plain-app.js'
 
 const expect = patient.configure({ timeout: 60_000 })
@@ -49,13 +52,18 @@ let app: Project
 let browser: Browser
 let url: string
 
+/** Builds the app, and resolves with its address. */
+async function serve(app: Project): Promise<string> {
+  await app.run(ours('vite'), 'build')
+  const port = String(await freePort())
+  return app.start(ours('vite'), ['preview', '--host', '127.0.0.1', '--port', port], `http://127.0.0.1:${port}/`)
+}
+
 beforeAll(async () => {
   app = new Project()
   await makePlainApp(app)
   app.write('src/main.tsx', page)
-  await app.run(ours('vite'), 'build')
-  const port = String(await freePort())
-  url = await app.start(ours('vite'), ['preview', '--host', '127.0.0.1', '--port', port], `http://127.0.0.1:${port}/`)
+  url = await serve(app)
   browser = await chromium.launch({ executablePath: testChromium(), args: [...chromiumArgs] })
 })
 
@@ -92,23 +100,17 @@ async function picture(page: Page, name: string): Promise<void> {
   }
 }
 
-/**
- * Whether the newest version has the word as a key, as a variable and as text. Then it deletes the older ones: a page
- * that has just opened files the room, and that can fall between those three writes.
- */
-async function keepIfWhole(word: string): Promise<boolean> {
-  const [newest, ...older] = await versions().list()
-  const content = newest ? new TextDecoder().decode(await versions().export(newest.id)) : ''
-  if (content.split(word).length <= 3) return false
-  await versions().delete(older.map(({ id }) => id))
-  return true
+/** Whether a version has the word. */
+async function isFiled(word: string): Promise<boolean> {
+  const exports = await Promise.all((await versions().list()).map(({ id }) => versions().export(id)))
+  return exports.some((bytes) => new TextDecoder().decode(bytes).includes(word))
 }
 
 /** Ann's page files the good state by itself, and then the mistake. */
 async function makeMistake(): Promise<Page> {
   const ann = await visit(url, '<i>Ann</i>')
   await ann.evaluate((word) => replace(word), good)
-  await expect.poll(() => ann.evaluate(keepIfWhole, good)).toBe(true)
+  await expect.poll(() => ann.evaluate(isFiled, good)).toBe(true)
   await ann.evaluate((word) => replace(word), junk)
   await expect.poll(() => list(ann)).toHaveLength(2)
   await expect(statusOf(ann)).toHaveText('Saved')
@@ -182,3 +184,44 @@ it("a phone whose clock is a year ahead dates its version by the server's clock"
   await openVersions(phone)
   await expect(phone.getByRole('listitem').first()).toContainText('<b>Mine</b>')
 })
+
+async function createPlainStarter(app: Project): Promise<void> {
+  const maker = new Project()
+  onTestFinished(() => maker.remove())
+  await maker.install((await pack(maker.folder)).tarball)
+  await createOffline(maker, app)
+}
+
+/** Only `test:all` has the second starter, which has the same note and the same bar. */
+const starters = everyNth(
+  [
+    { name: 'React', create: copyReactStarter },
+    { name: 'plain', create: createPlainStarter },
+  ],
+  2,
+)
+
+it.each(starters)(
+  'in the $name starter she writes, waits, and empties the note: all lines return',
+  async ({ create }) => {
+    const starter = new Project()
+    onTestFinished(() => starter.remove())
+    await create(starter)
+    const ann = await visit(await serve(starter), 'Ann')
+    const note = ann.getByLabel('Note', { exact: true })
+    const lines = Array.from({ length: 12 }, (_, i) => `This is line ${i} of the note.`)
+    await note.click()
+    await note.pressSequentially(lines.join('\n'))
+    // The pause is a part of the story: a page captures the room every 5 s, in a pause of at most 2 s.
+    await ann.waitForTimeout(8_000)
+    await note.press('ControlOrMeta+a')
+    await note.press('Delete')
+    await expect(note).not.toContainText('line 0')
+    await openVersions(ann)
+    await ann.getByRole('listitem').first().getByRole('button', { name: 'Restore', exact: true }).click()
+    await press(ann, 'Restore for everyone')
+    await expect(ann.getByRole('alert')).toContainText('The room is back at the version of')
+    await expect(note.locator('.cm-line')).toHaveText(lines)
+    await picture(ann, 'starter')
+  },
+)
