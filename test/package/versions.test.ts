@@ -8,7 +8,7 @@ import { freePort } from '../../scripts/port.js'
 import type { Room } from '../../src/index.js'
 import type { Versions } from '../../src/versions/index.js'
 import { testChromium } from '../chromium.js'
-import { everyNth } from '../thorough.js'
+import { isThorough } from '../thorough.js'
 import { expect as patient } from '../tools/desk.js'
 import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
@@ -192,16 +192,13 @@ async function createPlainStarter(app: Project): Promise<void> {
   await createOffline(maker, app)
 }
 
-/** Only `test:all` has the second starter, which has the same note and the same bar. */
-const starters = everyNth(
-  [
-    { name: 'React', create: copyReactStarter },
-    { name: 'plain', create: createPlainStarter },
-  ],
-  2,
-)
+const starters = [
+  { name: 'React', create: copyReactStarter },
+  { name: 'plain', create: createPlainStarter },
+]
 
-it.each(starters)(
+// Each starter needs a build of its own, so only `test:all` has them. The simulator has the same story.
+it.each(isThorough ? starters : [])(
   'in the $name starter she writes, waits, and empties the note: all lines return',
   async ({ create }) => {
     const starter = new Project()
