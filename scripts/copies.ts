@@ -18,7 +18,7 @@ export function writeCopies(dist: string): void {
   copy(dist, ['client/page/unsent-work.js'], unsent)
   // The network chunk has these too.
   copy(dist, ['network/signal-seal.js'], ['network/limits.js'])
-  copy(dist, ['mailbox/company.js', 'mailbox/seal.js'], ['shared/shape.js'], 'mailbox')
+  copy(dist, ['mailbox/sending/company.js', 'mailbox/copies/seal.js'], ['shared/shape.js'], 'mailbox')
   copy(dist, transport, [
     'shared/shape.js',
     'signaling/bucket.js',

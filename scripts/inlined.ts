@@ -18,7 +18,7 @@ import { root } from './tree.js'
 const inlined = {
   browser: [
     'app/versions/earlier-versions.js',
-    'mailbox/fflate.js',
+    'mailbox/copies/fflate.js',
     'reducer/game/sha256.js',
     'signaling/transport/sha256.js',
   ],

@@ -176,7 +176,7 @@ export const layers: readonly Layer[] = [
     may: [
       ...clientForEntries,
       'mailbox/index.ts',
-      'mailbox/pass.ts',
+      'mailbox/storage/pass.ts',
       'versions/index.ts',
       'versions/keep.ts',
       'versions/effects.ts',

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { askForPass } from '../mailbox/pass.js'
+import { askForPass } from '../mailbox/storage/pass.js'
 import { Bench, within } from '../signaling/test-kit.js'
 import { buildProgram, type Program } from './test-program.js'
 

@@ -3,8 +3,8 @@ import { Doc } from 'yjs'
 import type { Waiting } from '../client/page/waiting/waiting.js'
 import { roomKeysOf } from '../shared/secret.js'
 import { ComityProvider } from '../yjs/index.js'
+import { type Content, idOf, keysOf, seal, unseal } from './copies/seal.js'
 import { MailboxError } from './index.js'
-import { type Content, idOf, keysOf, seal, unseal } from './seal.js'
 import { planTrip, sealAs, TestStorage } from './test-trip.js'
 
 /** Ann has written a key and a document, and then Ben a key. `earlier` is the box between the two. */

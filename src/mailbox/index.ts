@@ -12,11 +12,11 @@ import type { MailboxStorage } from '../shared/mailbox.js'
 import { readUnsent } from '../shared/read-unsent.js'
 import { registryName } from '../shared/registry-name.js'
 import { installed, type UnsentWorkOptions } from '../shared/unsent-marks.js'
-import { isAddress, quoteAddress } from './address.js'
 import { checkOptions, type MailboxOptions, type MayBeIndex } from './options.js'
 import { PageMailbox } from './page-mailbox.js'
-import { Saving } from './saving.js'
+import { Saving } from './saving/saving.js'
 import type { MailboxStatus, SavingStatus } from './status.js'
+import { isAddress, quoteAddress } from './storage/address.js'
 
 export { MailboxError, type MailboxReason } from './error.js'
 export type { Mailbox, MailboxOptions, MailboxStatus, MailboxStorage, SavingStatus, UnsentWorkOptions }

@@ -1,8 +1,8 @@
 /** The time by the clock of a mailbox's server, so that a wrong clock of a device neither dates nor expires a version. */
 import type { MailboxParts } from '../client/page/mailbox.js'
-import { targetOf } from '../mailbox/address.js'
 import { MailboxError } from '../mailbox/error.js'
-import { silenceMax } from '../mailbox/http-post.js'
+import { targetOf } from '../mailbox/storage/address.js'
+import { silenceMax } from '../mailbox/storage/http-post.js'
 import { headLine } from '../signaling/mailbox-protocol.js'
 
 /** The page asks again when its two clocks have moved apart by this much, ms: it has slept, or its clock was set. */

@@ -2,7 +2,7 @@
 import { InvalidExportError } from '../client/errors.js'
 import type { NamedValues } from '../contract/backup.js'
 import { type Backup, decodeBackup, encodeBackup } from '../host/backup/format.js'
-import { idOf } from '../mailbox/seal.js'
+import { idOf } from '../mailbox/copies/seal.js'
 import { compareStrings, decode, encode } from '../shared/codec.js'
 import { joinUpdates } from '../shared/join-updates.js'
 import { isPerson } from '../shared/people.js'

@@ -1,6 +1,6 @@
 /** The table on workerd, and what only the Durable Object has to do. */
 import { afterEach, describe, expect, it } from 'vitest'
-import { askForPass } from '../../src/mailbox/pass.js'
+import { askForPass } from '../../src/mailbox/storage/pass.js'
 import { box, type Copy, copyOf, put, sha256 } from '../../src/signaling/mailbox/test-mailbox.js'
 import { headLine } from '../../src/signaling/mailbox-protocol.js'
 import { writePacket } from '../../src/signaling/packet.js'

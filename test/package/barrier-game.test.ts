@@ -87,7 +87,7 @@ describe.skipIf(process.platform === 'win32')('[S19] rock-paper-scissors', { tim
       }
     }))
 
-  // `src/mailbox/lasting-votes.test.ts` and the example's test have this story too.
+  // `src/mailbox/saving/lasting-votes.test.ts` and the example's test have this story too.
   if (isThorough)
     it('passes each round among three who are online in turn, and counts it once', () =>
       play(3, async (people, link) => {

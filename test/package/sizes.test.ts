@@ -26,7 +26,7 @@ const neverLoaded = [
   'client/page/network/server-admission.js',
   'client/page/unsent-work.js',
   'shared/join-updates.js',
-  'mailbox/fflate.js',
+  'mailbox/copies/fflate.js',
   'app/versions/earlier-versions.js',
 ]
 

@@ -1,6 +1,6 @@
 /** The HTTP format of mailboxes, between the page of a release and today's server, and the reverse. */
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { askForPass } from '../../src/mailbox/pass.js'
+import { askForPass } from '../../src/mailbox/storage/pass.js'
 import { createToken, requireToken } from '../../src/signaling/index.js'
 import { newFolder } from '../../src/signaling/mailbox/test-mailbox.js'
 import { isDue, isInHistory, releasesFrom } from './builds.js'

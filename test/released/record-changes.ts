@@ -7,15 +7,15 @@ import process from 'node:process'
 import { gzipSync } from 'node:zlib'
 import { Doc } from 'yjs'
 import { releaseNamed } from '../../bench/release.js'
+import type { sizes } from '../../src/mailbox/copies/listing.js'
 import type { MailboxError } from '../../src/mailbox/index.js'
-import type { sizes } from '../../src/mailbox/listing.js'
-import { loadPageCode } from './mailbox-code.js'
+import { loadPageCode, pathIn } from './mailbox-code.js'
 import { baseIn, type Copies, photo, type RecordedChanges, Trip } from './stored-mailbox.js'
 
 const release = releaseNamed(process.argv[2] ?? '')
 const code = await loadPageCode<{ sizes: typeof sizes; MailboxError: typeof MailboxError }>(
   release,
-  'src/mailbox/listing.ts',
+  pathIn(release, 'copies', 'listing.ts'),
 )
 const secret = await code.createSecret('trip')
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { type Content, keysOf, unseal } from '../../src/mailbox/seal.js'
+import { type Content, keysOf, unseal } from '../../src/mailbox/copies/seal.js'
 import { roomKeysOf } from '../../src/shared/secret.js'
 import { todaysPages } from './mailbox-code.js'
 import { type Copies, match, type RecordedLasting, Trip } from './stored-mailbox.js'

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { httpStorage } from '../../mailbox/http.js'
+import { httpStorage } from '../../mailbox/storage/http.js'
 import { Bench } from '../test-kit.js'
 import { box, copyOf, newFolder, put, start } from './test-mailbox.js'
 

@@ -2,7 +2,7 @@
 import { applyUpdate, Doc } from 'yjs'
 import type { Letter } from '../../host/mail/mail.js'
 import { decodeMachine, type MachineState } from '../../machine/machine.js'
-import type { Content } from '../../mailbox/seal.js'
+import type { Content } from '../../mailbox/copies/seal.js'
 import { decodeMessage } from '../../replica/message.js'
 import { decode } from '../../shared/codec.js'
 import type { Lineage } from '../../storage/storage.js'

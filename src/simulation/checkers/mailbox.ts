@@ -4,9 +4,9 @@
  * one has replaced, or that a merge has listed. With changes (X11) that holds for the copies that a reader would take.
  */
 import { readCounter } from '../../machine/counter/counter.js'
-import { Listing, type Opened } from '../../mailbox/listing.js'
-import { Packer } from '../../mailbox/packer.js'
-import { keysOf } from '../../mailbox/seal.js'
+import { Listing, type Opened } from '../../mailbox/copies/listing.js'
+import { Packer } from '../../mailbox/copies/packer.js'
+import { keysOf } from '../../mailbox/copies/seal.js'
 import { reducerPrefixOf } from '../../shared/reducer-copy.js'
 import { isSameBytes } from '../../shared/same-bytes.js'
 import { decodeValue } from '../../shared/value.js'

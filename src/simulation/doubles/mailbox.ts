@@ -15,7 +15,7 @@ export interface MailboxRequest {
 const stalledAfter = 15_000
 /** A slow upload looks at its line this often, ms. That is finer than the shortest gap that a test makes. */
 const uploadStep = 100
-/** A browser finishes an upload of up to so many bytes after its page has ended, as in `mailbox/http-post.ts`. */
+/** A browser finishes an upload of up to so many bytes after its page has ended, as in `mailbox/storage/http-post.ts`. */
 const keepaliveQuota = 65_536
 
 export class SimMailbox {

@@ -1,5 +1,5 @@
 /** Lets the small rooms of a simulation have changes, layers and parts, as only large rooms do otherwise (X11). */
-import { sizes } from '../../mailbox/listing.js'
+import { sizes } from '../../mailbox/copies/listing.js'
 import type { Prng } from './prng.js'
 
 /** It holds for all pages of this process with the option `changes`, until the result is called. */

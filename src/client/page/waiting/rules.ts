@@ -90,7 +90,7 @@ export interface VisitFacts {
   /** A server has answered in this visit, and each peer that it shows is linked. */
   readonly hasAll: boolean
   /** Neither signaling nor the box has answered in time. */
-  readonly isOffline: boolean
+  readonly reachesNothing: boolean
   /** When the last read has failed, if the box is still to be tried. */
   readonly failedAt: number | null
   /** Signaling has shown other peers since the last read began. One of them may have put a copy and left. */
@@ -114,7 +114,7 @@ export type VisitStep = 'read' | 'compare' | 'pass' | 'fork' | 'fork-copy'
 
 export const visitRules: readonly Rule<VisitFacts, VisitStep>[] = [
   { name: 'keeper', when: (f) => f.isKept, step: 'pass' },
-  { name: 'offline', when: (f) => f.isOffline, step: 'pass' },
+  { name: 'offline', when: (f) => f.reachesNothing, step: 'pass' },
   { name: 'box-fails', when: (f) => f.isAnswered && f.now >= (f.failedAt ?? Infinity) + readAgainAfter, step: 'read' },
   { name: 'box-has-failed', when: (f) => f.isAnswered && f.failedAt !== null, step: 'wait' },
   { name: 'peers-may-come', when: (f) => f.isUnsure || !(f.hasAll || f.isLate), step: 'wait' },

@@ -1,0 +1,266 @@
+import { describe, expect, it } from 'vitest'
+import type { Waiting } from '../../client/page/waiting/waiting.js'
+import { doublesOf } from '../../testing/doubles.js'
+import type { MemoryPage } from '../../testing/page.js'
+import { mailbox } from '../index.js'
+import { planTrip, TestStorage } from '../test-trip.js'
+
+type Trip = Awaited<ReturnType<typeof planTrip>>
+type Person = Awaited<ReturnType<Trip['enter']>>
+
+const ticket = ({ done }: Trip, { room }: Person) => done(room.counter('tickets').add(1))
+const takeSeat = async ({ done }: Trip, { room }: Person, seat: string) =>
+  (await done(room.store.update(seat, (owner) => owner ?? room.user))).value
+
+/** Takes the old date, since a page with a witness decides nothing offline. */
+const planOfflineDecisions = () => planTrip('/signal', {}, { defaults: '2027-01' })
+
+/** Ann has left last, opens the app offline, and writes one key so many times. */
+async function annWritesOffline(trip: Trip, times: number) {
+  await trip.visit('ann', ({ set }) => set('city', 'Porto'))
+  trip.network.goOffline('ann')
+  const ann = await trip.enter('ann')
+  for (let i = 1; i <= times; i++) await ann.set('note', i)
+  return ann
+}
+
+describe('[X7] saved work never loses to unsent work', () => {
+  it('three saved seats stay when a longer history returns alone', async () => {
+    const trip = await planTrip()
+    const { visit, network } = trip
+    await (await annWritesOffline(trip, 30)).crash()
+    await visit('ben', async (ben) => {
+      for (const seat of ['a', 'b', 'c']) await takeSeat(trip, ben, seat)
+    })
+    network.goOnline('ann')
+    const all = { city: 'Porto', note: 30, a: 'ben', b: 'ben', c: 'ben' }
+    expect(await visit('ann', async ({ store, room }) => [await store(), room.unmerged.current])).toEqual([all, []])
+    await visit('cat', async (cat) => {
+      expect([await takeSeat(trip, cat, 'a'), await cat.store()]).toEqual(['ben', all])
+    })
+  })
+
+  it.each(['in one tab', 'in two tabs, and closes one'])(
+    '20 tickets stay when she has written %s, and reconnects beside him',
+    async (how) => {
+      const trip = await planTrip()
+      const { enter, network } = trip
+      const first = await annWritesOffline(trip, 1)
+      const ann = how === 'in one tab' ? first : await enter('ann')
+      if (ann !== first) await first.crash()
+      const ben = await enter('ben')
+      for (let i = 0; i < 20; i++) await ticket(trip, ben)
+      await ben.saved()
+      let resets = 0
+      ben.room.addEventListener('reset', () => resets++)
+      network.goOnline('ann')
+      await network.advance(3_000)
+      await ann.saved()
+      expect([await ticket(trip, ann), await ben.store(), resets]).toEqual([21, { city: 'Porto', note: 1 }, 0])
+      expect([ann.room.unmerged.current, ben.room.unmerged.current]).toEqual([[], []])
+    },
+  )
+
+  it('the log of a closed tab does not bring the longer history back', async () => {
+    const trip = await planOfflineDecisions()
+    const { enter, network } = trip
+    const first = await annWritesOffline(trip, 10)
+    await ticket(trip, first)
+    // The next page gets this tab's log, and the first tab's has the only vote.
+    const second = await enter('ann', { role: 'learner' })
+    await network.advance(3_000)
+    for (const { page } of [first, second]) page.crash()
+    const ben = await enter('ben')
+    for (let i = 0; i < 3; i++) await ticket(trip, ben)
+    await ben.saved()
+    let resets = 0
+    ben.room.addEventListener('reset', () => resets++)
+    network.goOnline('ann')
+    const ann = await enter('ann')
+    await network.advance(10_000)
+    expect([await ticket(trip, ann), await ann.store(), resets]).toEqual([4, { city: 'Porto', note: 10 }, 0])
+  })
+
+  it('two that have slept together go on from the work of a third', async () => {
+    const trip = await planTrip()
+    const { enter, visit, network } = trip
+    const [ann, ben] = [await enter('ann'), await enter('ben')]
+    await ticket(trip, ann)
+    await network.settle()
+    for (const { page } of [ann, ben]) page.freeze(40_000)
+    network.partition(['cat'].map((name) => network.page(name).browser))
+    await visit('cat', async (cat) => expect([await ticket(trip, cat), await ticket(trip, cat)]).toEqual([2, 3]))
+    await network.advance(40_000)
+    expect([await ticket(trip, ann), await ticket(trip, ben)]).toEqual([4, 5])
+  })
+
+  it.each([1, 2])('a saved phase stays after she has passed %i offline', async (count) => {
+    const trip = await planOfflineDecisions()
+    const { enter, visit, network, done } = trip
+    const vote = async ({ room }: Person) =>
+      (await done(room.barrier('vote', { parties: 1, count: 'users' }).wait({ value: room.user }))).phase
+    await visit('ann', vote)
+    network.goOffline('ann')
+    const ann = await enter('ann')
+    for (let i = 0; i < count; i++) await vote(ann)
+    await ann.set('note', 1)
+    expect(await visit('ben', vote)).toBe(2)
+    network.goOnline('ann')
+    await network.advance(3_000)
+    await ann.saved()
+    const view = ann.room.barrier('vote', { parties: 1, count: 'users' }).observe()
+    await done(view.loaded)
+    expect([view.current.last?.values?.get('ben'), await ann.store()]).toEqual(['ben', { note: 1 }])
+  })
+
+  it('a saved phase stays after she has passed more offline, hours later and so under higher tokens', async () => {
+    const trip = await planOfflineDecisions()
+    const { enter, visit, network, done } = trip
+    const barrierOf = ({ room }: Person) => room.barrier('vote', { parties: 1, count: 'users' })
+    const vote = (person: Person) => done(barrierOf(person).wait({ value: person.room.user }))
+    await visit('ann', vote)
+    await visit('ben', vote)
+    await network.advance(3 * 3_600_000)
+    network.goOffline('ann')
+    const ann = await enter('ann')
+    for (let i = 0; i < 2; i++) await vote(ann)
+    network.goOnline('ann')
+    await network.advance(3_000)
+    await ann.saved()
+    const view = barrierOf(ann).observe()
+    await done(view.loaded)
+    expect([...(view.current.last?.values?.keys() ?? [])]).toEqual(['ben'])
+  })
+
+  it.each([false, true])(
+    'a call that she makes as she wakes does not overtake the carry of a saved seat, frozen: %s',
+    async (frozen) => {
+      const trip = await planOfflineDecisions()
+      const { visit, network, done } = trip
+      const doubles = doublesOf(network)
+      const take = ({ room }: Person) => done(room.store.compareAndSet('seat', { revision: 0 }, room.user))
+      const ann = await annWritesOffline(trip, 1)
+      await ticket(trip, ann)
+      const page = ann.page as MemoryPage
+      page.setCondition({ visible: false, phone: true, frozen })
+      await network.advance(1_000)
+      doubles.setAsleep('ann', true)
+      await visit('ben', take)
+      await network.advance(7_200_000)
+      network.goOnline('ann')
+      doubles.setAsleep('ann', false)
+      page.setCondition({ visible: true, phone: true, frozen: false })
+      expect([false, 'outcome-unknown']).toContain(await take(ann).catch(({ code }) => code))
+      await ann.saved()
+      expect(await ann.store()).toEqual({ city: 'Porto', note: 1, seat: 'ben' })
+    },
+  )
+
+  it.each(['alone', 'in a second tab'])('tokens stay above a saved one when she carries its copy %s', async (how) => {
+    const trip = await planOfflineDecisions()
+    const { enter, visit, network, done } = trip
+    const write = ({ room }: Person) =>
+      done(room.locks.request('till', (lock) => room.store.set('till', 1, { fence: lock }).then(() => lock.token)))
+    await visit('ann', ({ set }) => set('city', 'Porto'))
+    network.goOffline('ann')
+    const first = await enter('ann')
+    const ann = how === 'alone' ? first : await enter('ann')
+    await ticket(trip, ann)
+    const his = await visit('ben', write)
+    network.goOnline('ann')
+    await network.advance(3_000)
+    await ann.saved()
+    expect(await write(ann)).toBeGreaterThan(his)
+    expect(await ticket(trip, ann)).toBe(2)
+  })
+
+  it('one saved key is carried into the bookings of a group whose server was down', async () => {
+    const storage = new TestStorage()
+    const trip = await planTrip(storage)
+    const { enter, visit, network } = trip
+    const ofGroup = Object.assign(new TestStorage(), { copies: storage.copies })
+    const [ann] = [await enter('ann', { mailbox: mailbox(ofGroup) }), await enter('ben', { mailbox: mailbox(ofGroup) })]
+    await network.settle()
+    ofGroup.before = () => Promise.reject(new Error('down'))
+    network.partition(['ann', 'ben'])
+    for (let i = 0; i < 5; i++) await ticket(trip, ann)
+    await visit('cat', ({ set }) => set('cat', 1))
+    ofGroup.before = () => {}
+    await ann.saved()
+    expect([await ticket(trip, ann), await ann.store(), ann.room.unmerged.current]).toEqual([6, { cat: 1 }, []])
+  })
+
+  it.each(['its list', 'no list'])(
+    'of two copies that race, one is saved, if a put answers with %s',
+    async (answer) => {
+      const trip = await planTrip(answer === 'no list' ? new TestStorage() : '/signal')
+      const { enter, visit, network, until } = trip
+      await visit('ann', ({ set }) => set('city', 'Porto'))
+      network.partition(['ann'])
+      const people = [await enter('ann'), await enter('ben')]
+      await network.settle()
+      const won = await Promise.all(people.map((one) => takeSeat(trip, one, 'seat')))
+      expect(won).toEqual(['ann', 'ben'])
+      await until(() => people.some(({ room }) => room.unsaved.current === 0))
+      const winner = people.find(({ room }) => room.unsaved.current === 0)?.room.user
+      await network.advance(10_000)
+      await network.settle()
+      for (const { page } of people) page.crash()
+      expect(await visit('cat', ({ store }) => store())).toEqual({ city: 'Porto', seat: winner })
+    },
+  )
+})
+
+describe('[X7] a box that fails', () => {
+  it.each(['a member', 'a newcomer'])(
+    '%s waits through 5 s of failures, hears why, and sees the saved seat',
+    async (who) => {
+      const storage = new TestStorage()
+      const trip = await planTrip(storage)
+      const { visit, open, network } = trip
+      if (who === 'a member') await visit('ben', ({ set }) => set('city', 'Porto'))
+      await visit('ann', (ann) => takeSeat(trip, ann, 'seat'))
+      storage.before = () => Promise.reject(new Error('HTTP 503'))
+      const reasons: Waiting[] = []
+      const ben = await open('ben', { onWaiting: (why) => reasons.push(why) })
+      const seat = ben.room.store.compareAndSet('seat', { revision: 0 }, 'ben')
+      await network.advance(5_000)
+      expect(reasons.at(-1)).toMatchObject({ reason: 'loading', message: expect.stringContaining('503') })
+      storage.before = () => {}
+      expect(await trip.done(seat)).toBe(false)
+    },
+  )
+
+  it('a page that has fallen asleep during an offline start reads the box when it wakes', async () => {
+    const trip = await planTrip()
+    const { visit, open, network, done } = trip
+    const doubles = doublesOf(network)
+    await visit('ann', ({ set }) => set('city', 'Porto'))
+    network.goOffline('ann')
+    const ann = await open('ann')
+    const seat = ann.room.store.compareAndSet('seat', { revision: 0 }, 'ann')
+    await network.advance(1_000)
+    doubles.setAsleep('ann', true)
+    await visit('ben', (ben) => takeSeat(trip, ben, 'seat'))
+    await network.advance(60_000)
+    network.goOnline('ann')
+    doubles.setAsleep('ann', false)
+    expect(await done(seat)).toBe(false)
+  })
+
+  it('an open page fills a box that was wiped', async () => {
+    const storage = new TestStorage()
+    const { enter, visit, network } = await planTrip(storage)
+    const ann = await enter('ann')
+    await ann.set('city', 'Porto')
+    await ann.saved()
+    network.stopServer()
+    storage.copies = new Map()
+    await network.advance(1_000)
+    network.startServer()
+    await network.settle()
+    expect(storage.copies.size).toBe(1)
+    await ann.crash()
+    expect(await visit('ben', ({ store }) => store())).toEqual({ city: 'Porto' })
+  })
+})

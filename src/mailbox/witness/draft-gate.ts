@@ -1,0 +1,313 @@
+/** Keeps decisions out of a draft (X10). Each command that its call has not declared as drafted waits here. */
+import { NoQuorumError, OutcomeUnknownError, StaleFenceError } from '../../client/errors.js'
+import { type Gate, keysOf } from '../../client/page/connection/calls.js'
+import type { PagePeer } from '../../client/page/peer.js'
+import type { Call } from '../../contract/messages.js'
+import { reducerPrefixOf } from '../../shared/reducer-copy.js'
+import { EndedRevisions } from './ended-revisions.js'
+
+/**
+ * `draft`: decisions wait. `shut`: all commands wait, since the draft is about to end and would leave their outcome unknown.
+ * `waking`: they wait for the same reason, until the host has said whether a sleep begins a visit.
+ */
+export type GateState = 'open' | 'waking' | 'draft' | 'shut'
+
+/** The fork that a page asks for by itself. Any other is the app's `recover()`, apart from the founding of a draft. */
+export const ownFork = { type: 'recover', founds: 'never' } as const
+
+export interface GateOwner {
+  /** Calls `show`. The calls of a visit go on before the page's listeners hear that it is ready. */
+  look(): void
+  isCutOff(): boolean
+  /** True if the page is cut off from its box alone. */
+  lacksBox(): boolean
+  /** A decision is about to go out. Calls `show` if the page has to list its box first. */
+  check(): void
+  /** The app has called `recover()` in a draft. Calls `show`. */
+  lifted(): void
+  /** As in `WaitingWorkStore`. */
+  merge(command: Command, isRefused: boolean, roundTrip: () => Promise<unknown>): Promise<unknown> | undefined
+}
+
+interface Held {
+  /** The keys and names on which later calls keep their order. */
+  readonly names: readonly string[]
+  readonly run: () => void
+  readonly isWrite: boolean
+}
+
+type AnyCommand = Parameters<Gate['refuse']>[0]
+type Command = Extract<Call, { type: 'write' }>['command']
+
+export class DraftGate implements Gate {
+  /** The app has called `recover()` in this draft. */
+  isLifted = false
+  readonly #peer: PagePeer
+  readonly #owner: GateOwner
+  readonly #revisions: EndedRevisions
+  #state: GateState = 'open'
+  /** The page lists its box. Decisions wait, and all calls behind them, so that they keep their order. */
+  #isChecking = false
+  /** The decisions among the writes that a host has, and has not answered. */
+  #deciding = 0
+  /** The plain writes that a host has, and has not answered. */
+  readonly #plain = new Set<AnyCommand>()
+  /** Those that are older than this visit, or in doubt. They may end in a merge, so later writes of their keys wait. */
+  readonly #earlier = new Set<AnyCommand>()
+  readonly #earlierKeys = new Set<string>()
+  #held: Held[] = []
+  /** Counts the page's hosts. */
+  #host = 0
+  #reads = 0
+  #hasWarned = false
+  readonly #roundTrip = { type: 'view', primitive: 'store', name: '-', consistency: 'linearizable' } as const
+
+  constructor(peer: PagePeer, owner: GateOwner) {
+    this.#peer = peer
+    this.#owner = owner
+    this.#revisions = new EndedRevisions(peer.connection)
+    peer.connection.calls.gate = this
+  }
+
+  get isClosed(): boolean {
+    return this.#state === 'draft' || this.#state === 'shut'
+  }
+
+  /** True while a read of the app waits for a majority, and after its `recover()`. */
+  get wantsDraft(): boolean {
+    return this.#reads > 0 || this.isLifted
+  }
+
+  /** True while a merge would end a hold, or leave the outcome of a decision unknown, and the lease of that still runs. */
+  get keepsLease(): boolean {
+    const { connection, settings } = this.#peer
+    const runs = (lease = settings.timing.lease): boolean => connection.leaseClock.isCertain(lease)
+    const isAtStake = ({ sent, isHolding }: (typeof connection.requests)[number]): boolean => {
+      if (!sent || this.#isDrafted(sent)) return false
+      // A request for a hold goes to the next host by itself.
+      return 'lease' in sent ? isHolding && runs(sent.lease) : runs()
+    }
+    return !this.isLifted && ((this.#deciding > 0 && runs()) || connection.requests.some(isAtStake))
+  }
+
+  /** True while a host has a decision of this page, and has not answered. */
+  get isDeciding(): boolean {
+    return this.#deciding > 0
+  }
+
+  /** True while a call waits here. */
+  get isWaiting(): boolean {
+    return this.#held.length > 0
+  }
+
+  /** A read that asks for no draft. */
+  roundTrip(): Promise<unknown> {
+    return this.#peer.connection.call(this.#roundTrip)
+  }
+
+  visitBegins(): void {
+    for (const command of this.#plain) this.#putFirst(command)
+  }
+
+  hostEnded(): void {
+    this.#host += 1
+  }
+
+  show(wanted: GateState, isChecking = false): void {
+    this.isLifted &&= wanted === 'draft'
+    const [before, state] = [this.#state, this.isLifted ? 'open' : wanted]
+    const hasChanged = state !== before || isChecking !== this.#isChecking
+    this.#state = state
+    this.#isChecking = isChecking
+    if (hasChanged) this.#retry()
+    else this.#tellWhy()
+  }
+
+  keeps(keys: readonly string[]): boolean {
+    return this.#state === 'draft' && this.#isBehind(keys)
+  }
+
+  afterHeld(prefix: string, run: () => void): void {
+    if (!this.#held.some(({ names }) => names.some((name) => name.startsWith(prefix)))) run()
+    else this.#held.push({ names: [], run: () => this.afterHeld(prefix, run), isWrite: false })
+  }
+
+  refuse(command: AnyCommand): void {
+    this.#owner.look()
+    if (this.#state === 'draft' && this.#mustWait(command)) throw new NoQuorumError([], this.#message)
+  }
+
+  holds(command: AnyCommand, retry: () => void, isWrite = false): boolean {
+    this.#owner.look()
+    const mustWait = this.#mustWait(command)
+    const isDecision = !mustWait && !this.#isDrafted(command) && !isTick(command)
+    if (isDecision) this.#owner.check()
+    const isLater = this.#earlier.size > 0 && !this.#earlier.has(command)
+    const follows = isLater && (this.isWaiting || keysOf(command).some((key) => this.#earlierKeys.has(key)))
+    if (!mustWait && !follows && !(this.#isChecking && (isDecision || this.isWaiting))) return false
+    this.#hold(namesOf(command), retry, isWrite)
+    return true
+  }
+
+  holdsAnswer(command: AnyCommand, deliver: () => void): boolean {
+    if (!this.isClosed || this.#isDrafted(command)) return false
+    const host = this.#host
+    this.#hold([], () => host === this.#host && deliver())
+    return true
+  }
+
+  send<T>(call: Call, post: () => Promise<T>): Promise<T> {
+    if (call.type === 'recover' && call !== ownFork && call.founds !== 'at-once') return this.#recover(post)
+    const isRead = 'consistency' in call && call.consistency !== 'local' && call !== this.#roundTrip
+    // S16: a release that overtook a write would let it replace the next holder's.
+    const followsWrite = call.type === 'release' && this.#keepsOrder && this.#held.some(({ isWrite }) => isWrite)
+    if (!isRead && !followsWrite && call.type !== 'write') return post()
+    return new Promise((resolve) => {
+      const { connection } = this.#peer
+      // S2: a holder's write is refused if the hold ends while the write waits here.
+      const { holds } = connection
+      const retry = (): void =>
+        resolve(holds ? (connection.call(call, holds) as Promise<T>) : connection.calls.send(call, post))
+      if (call.type === 'write') {
+        this.#revisions.restate(call.command)
+        if (!this.holds(call.command, retry, true)) resolve(this.#write(call, post))
+      } else if (this.#keepsOrder ? this.isWaiting : call.type === 'view' && this.#isBehind([call.name]))
+        this.#hold([], retry)
+      else resolve(this.#read(post))
+    })
+  }
+
+  #read<T>(post: () => Promise<T>): Promise<T> {
+    this.#reads += 1
+    this.#owner.look()
+    return post().finally(() => {
+      this.#reads -= 1
+    })
+  }
+
+  /** A decision that was under way when the page was cut off can get into the draft. Its answer there does not count. */
+  async #write<T>(call: Extract<Call, { type: 'write' }>, post: () => Promise<T>): Promise<T> {
+    const { command } = call
+    const decisions = Number(!this.#isDrafted(command) && !isTick(command))
+    this.#deciding += decisions
+    if (this.#isDrafted(command)) this.#plain.add(command)
+    let answer: T
+    try {
+      answer = await post()
+    } catch (error) {
+      const isRefused = error instanceof StaleFenceError
+      if ((isRefused || error instanceof OutcomeUnknownError) && this.#isDrafted(command)) {
+        this.#putFirst(command)
+        await this.#owner.merge(command, isRefused, () => this.roundTrip())
+      }
+      throw error
+    } finally {
+      this.#deciding -= decisions
+      this.#settled(command)
+    }
+    if (!this.isClosed || this.#isDrafted(command)) return answer
+    const [host, before] = [this.#host, this.#listed()]
+    const { connection } = this.#peer
+    while (this.isClosed) await new Promise<void>((resolve) => this.#hold(namesOf(command), resolve))
+    if (host === this.#host && !connection.ended) return answer
+    const keys = keysOf(command)
+    const unknown = new OutcomeUnknownError(
+      'this page was cut off before the answer came: the call may or may not take effect',
+    )
+    if (command.type !== 'store.transact' || keys.some(reducerPrefixOf)) throw unknown
+    // The read follows the carry of the draft, which lists the transaction unless the room has it.
+    await this.roundTrip().catch(() => Promise.reject(unknown))
+    const ids = this.#listed().flatMap(({ id, key }) =>
+      keys.includes(key) && !before.some((one) => one.id === id) ? id : [],
+    )
+    if (ids.length === 0 && (answer as { succeeded: boolean }).succeeded) return answer
+    if (ids.length > 0) await connection.call({ type: 'dismiss', ids })
+    return connection.calls.send(call, post)
+  }
+
+  #putFirst(command: AnyCommand): void {
+    this.#earlier.add(command)
+    for (const key of keysOf(command)) this.#earlierKeys.add(key)
+  }
+
+  #settled(command: AnyCommand): void {
+    this.#plain.delete(command)
+    if (!this.#earlier.delete(command) || this.#earlier.size > 0) return
+    this.#earlierKeys.clear()
+    this.#retry()
+  }
+
+  /** Each call asks again, and may wait again. */
+  #retry(): void {
+    if (this.#state !== 'shut') for (const { run } of this.#held.splice(0)) run()
+    this.#tellWhy()
+  }
+
+  /** True while each call waits behind those that wait here. */
+  get #keepsOrder(): boolean {
+    return this.#isChecking || this.#earlier.size > 0
+  }
+
+  /** The host refuses if the page is in its draft already, or is just forking it. */
+  #recover<T>(post: () => Promise<T>): Promise<T> {
+    if (!this.#owner.isCutOff() || !this.#peer.goingOn.hasRoom) return post()
+    this.isLifted = true
+    this.#owner.lifted()
+    return post().catch(() => this.roundTrip().then(() => null as T))
+  }
+
+  #listed(): readonly { readonly id: string; readonly key: string }[] {
+    let listed: readonly { readonly id: string; readonly key: string }[] = []
+    this.#peer.unmerged.follow((list) => {
+      listed = list
+    })()
+    return listed
+  }
+
+  #mustWait(command: AnyCommand): boolean {
+    // A holder's calls go to the host before its release, as in a visit.
+    if (this.#state === 'waking') return !this.#peer.connection.isHolding
+    if (this.#state !== 'draft') return this.isClosed
+    return !this.#isDrafted(command) || this.#isBehind(namesOf(command))
+  }
+
+  #isBehind(names: readonly string[]): boolean {
+    return this.#held.some((one) => one.names.some((name) => names.includes(name)))
+  }
+
+  #isDrafted(command: AnyCommand): boolean {
+    return this.#peer.connection.calls.drafted.has(command)
+  }
+
+  get #message(): string {
+    const what = this.#owner.lacksBox() ? 'mailbox' : 'signaling server'
+    return `this page reaches no ${what}, so it waits with locks, counters, comparisons and other decisions`
+  }
+
+  #hold(names: readonly string[], run: () => void, isWrite = false): void {
+    this.#held.push({ names, run, isWrite })
+    this.#tellWhy()
+    if (this.keeps(names)) this.#peer.connection.calls.serve()
+  }
+
+  /** A room that is not ready says why by itself. */
+  #tellWhy(): void {
+    const { connection, waiting } = this.#peer
+    if (!this.isWaiting) waiting.served()
+    if (this.#held.length === 0 || !this.#owner.isCutOff() || connection.status?.phase !== 'ready') return
+    const message = this.#message
+    if (waiting.tell({ reason: 'no-quorum', missing: [], message }) || this.#hasWarned) return
+    this.#hasWarned = true
+    this.#peer.warn(`is cut off: ${message}. Pass onWaiting to join() to tell the user.`)
+  }
+}
+
+/** The empty transaction with which a lone game stores its clock decides nothing. */
+function isTick(command: AnyCommand): boolean {
+  return command.type === 'store.transact' && command.success.length + command.failure.length === 0
+}
+
+/** A lock's name is no key, so it keeps no write waiting. */
+function namesOf(command: AnyCommand): string[] {
+  return command.type.startsWith('counter.') ? [(command as { name: string }).name] : keysOf(command)
+}
