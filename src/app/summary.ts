@@ -97,13 +97,13 @@ function summarize(
   words: Words,
 ): Summary {
   const { state } = saving
-  const ended = room.error && openedOf(room)?.door?.verdict
+  const ended = openedOf(room)?.door?.verdict
   if (ended)
     return {
       text: words[ended === 'deleted' ? 'roomDeleted' : ended],
       state,
       cause: 'failed',
-      error: room.error,
+      ...(room.error && { error: room.error }),
       ended,
     }
   const cause = causeOf(room, saving, why, failure)

@@ -74,7 +74,6 @@ it('an absent person can be removed, and is asked for a name at her return', asy
   await ben.goto('about:blank')
   await press(ann, 'People')
   await press(ann, 'Remove')
-  await ann.screenshot({ path: '/tmp/door-7.png' })
   await press(ann, 'Remove anyway')
   await expect.poll(() => names(cy)).toEqual(['Ann', 'Cy'])
   await cy.goto('about:blank')
