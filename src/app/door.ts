@@ -34,7 +34,7 @@ export class Door {
   verdict: Verdict | undefined
   /** Called with the verdict. The room fails a moment later. */
   onshut: ((verdict: Verdict) => void) | undefined
-  /** Called when the page has another pass. After a verdict, only a new visit can use that. */
+  /** Called when the page has another pass, or is admitted after a verdict. Only a new visit can open the room then. */
   onpass: (() => void) | undefined
   readonly #name: string
   readonly #known: KnownRoom
@@ -112,7 +112,10 @@ export class Door {
   try(pass: string): Promise<boolean> {
     return this.#inTurn(async () => {
       if (pass) remember(this.#name, withPasses(this.#listed, this.#pass, pass))
-      return this.#check()
+      const isAdmitted = await this.#check()
+      // A server that has lost its disk admits the page without a change of its pass.
+      if (isAdmitted && this.verdict) this.onpass?.()
+      return isAdmitted
     })
   }
 
