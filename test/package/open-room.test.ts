@@ -300,6 +300,6 @@ it.skipIf(!isInHistory('0.13.0'))(
     await expect(title(ben)).toHaveValue('Oslo in May')
     await expect(title(await visit(bens, rome, 'Ben'))).toHaveValue('Rome in May')
     await press(ann, 'Menu')
-    await expect(ann.getByRole('listitem')).toHaveText([/^Oslo in MayOpen now$/, /^Rome in MayLast opened/])
+    await expect(ann.getByRole('listitem')).toHaveText([/^Oslo in MayOpen nowRemove$/, /^Rome in MayLast opened/])
   },
 )
