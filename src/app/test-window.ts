@@ -96,7 +96,7 @@ export function openWindow(url: string, pass: () => Promise<unknown>, storages?:
 export type TestWindow = ReturnType<typeof openWindow>
 
 /** WebCrypto checks a secret in real time, and virtual time would run past that. */
-function stopTimeForSecrets(network: { advance(ms: number): Promise<void> }): void {
+export function stopTimeForSecrets(network: { advance(ms: number): Promise<void> }): void {
   const spies = [vi.spyOn(crypto.subtle, 'importKey'), vi.spyOn(crypto.subtle, 'deriveBits')]
   onTestFinished(() => {
     for (const spy of spies) spy.mockRestore()

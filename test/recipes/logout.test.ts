@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { expect, it, vi } from 'vitest'
 import { Doc } from 'yjs'
 import { forgetRoom, openRoom } from '../../src/app/index.js'
+import { stopTimeForSecrets } from '../../src/app/test-window.js'
 import { mailbox, observeSaving } from '../../src/mailbox/index.js'
 import { planTrip, TestStorage } from '../../src/mailbox/test-trip.js'
 import { doublesOf } from '../../src/testing/doubles.js'
@@ -11,6 +12,7 @@ import { blockOf, evaluate } from './harness.js'
 /** Ann is in a room with a mailbox, and answers the logout's question with `answer`. */
 async function annAtWork(storage: TestStorage | string, answer: boolean) {
   const trip = await planTrip(storage)
+  stopTimeForSecrets(trip.network)
   const page = trip.network.page('ann')
   page.install()
   const room = await trip.done(openRoom('trip', { secret: trip.secret, mailbox: mailbox(storage), until: 'ready' }))
