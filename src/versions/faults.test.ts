@@ -46,6 +46,7 @@ it('on a full server a version is refused, and old ones make room for the copy o
 
 it.each([
   ['bytes', 'kein Platz', true],
+  [undefined, 'the mailboxes are full', true],
   ['copies', "the room's boxes are full", false],
   ['writes', 'the quota is spent', false],
   ['bytes', "the server's storage takes no writes (Error: the quota is spent)", false],

@@ -52,7 +52,7 @@ export class LimitedStorage implements MailboxStorage {
   async put(box: string, id: string, bytes: Uint8Array, replaces: string[]): Promise<void> {
     const { copyBytes } = this.limits
     if (bytes.length > copyBytes) throw new MailboxError('too-large', tooLargeMessage(bytes.length, copyBytes))
-    await this.#quotas.put('address', { box: '1'.repeat(prefixLength) + box, id, bytes, replaces }).catch((error) => {
+    await this.#quotas.put('address', { box: '0'.repeat(prefixLength) + box, id, bytes, replaces }).catch((error) => {
       throw new MailboxError('limit', error.message, { refusal: error.refused })
     })
   }

@@ -43,7 +43,7 @@ export function prefixOf(room: string, sha256: Sha256): string {
 }
 
 /** The prefix of the boxes that hold the passes of rooms. No room has it, since no name has such a hash. */
-export const passPrefix: string = '0'.repeat(prefixLength)
+export const passPrefix: string = 'f'.repeat(prefixLength)
 
 /** The box with the pass of the room that has this `prefixOf`, or with the mark of its deletion. It never expires. */
 export function passBoxOf(prefix: string): string {
