@@ -85,7 +85,7 @@ test('[X5] the next start finishes a deletion that has ended after its mark', as
   await put(boxes(''), copy)
   vi.spyOn(nodeDisk, 'removeFolder').mockRejectedValueOnce(new Error('EIO'))
   await expect(change('', null)).rejects.toMatchObject({ reason: 'unreachable' })
-  expect([await ask(''), boxesIn(directory)]).toEqual(['deleted', [passBox, roomBox]])
+  expect([await ask(''), boxesIn(directory)]).toEqual(['deleted', [roomBox, passBox]])
   await server.close()
   await open(directory)
   await expect.poll(() => boxesIn(directory)).toEqual([passBox])
