@@ -85,6 +85,27 @@ it.each(everyNth(instants, 5, 0))('a colleague books %i ms into a restore, and n
   expect(Buffer.concat(all).includes(booked?.key ?? first.key)).toBe(true)
 })
 
+it('a colleague books without a pause, so the restore says why it gives up, and a second try works', async () => {
+  const { enter, done } = await planOffice('/signal', 'versions', 100)
+  const [ben, ann] = [await enter('ben'), await enter('ann')]
+  const [hers, his] = [ann.room.calendar('court/'), ben.room.calendar('court/')]
+  const first = await done(hers.book({ start: 9, end: 10 }))
+  const id = await done(ann.versions.save())
+  await done(hers.cancel(first.key))
+  let failure: unknown
+  ann.versions.restore(id).catch((error) => {
+    failure = error
+  })
+  for (let start = 10; !failure && start < 500; start++) await done(his.book({ start, end: start + 1 }))
+  expect(failure).toMatchObject({
+    code: 'update-refused',
+    retryable: true,
+    message: expect.stringContaining('keep booking'),
+  })
+  await ann.restore(id)
+  expect((await done(his.list())).map(({ key }) => key)).toEqual([first.key])
+})
+
 it.each([false, true])("a holder's edit ends as lost, and the undo has his text (resume: %s)", async (resume) => {
   const { makeMistake, enter, done, until } = await planOffice()
   const { ann, id } = await makeMistake()
