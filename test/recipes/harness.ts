@@ -255,6 +255,8 @@ export function loggedErrors(): unknown[] {
  * `exceptions` has a quote of each block that cannot run, with the reason.
  */
 export function itRunsEveryBlock(page: Pages, exceptions: Readonly<Record<string, string>> = {}): void {
+  // The test files of one worker share this module. This runs before the file's first test.
+  ran.clear()
   it(`runs every block of ${page}`, () => {
     const excused = Object.keys(exceptions).map((quote) => blockOf(page, quote).at)
     const notRun = blocksOf(page).flatMap(({ at }) => (ran.has(at) ? [] : [at]))

@@ -42,6 +42,10 @@ interface Outcome {
 async function mix(release: Release, paths: readonly string[], folder: string): Promise<string> {
   // From 0.7.0 on, tests of the recipes import files of their own release's starters.
   const tree = await mixTree(release, isBefore(release, '0.7.0') ? paths : [...paths, 'starter'], folder)
+  // As today's harness does. Otherwise a test of the recipes counts the blocks that an earlier file has run.
+  const harness = join(tree, 'test/recipes/harness.ts')
+  const text = await readFile(harness, 'utf8')
+  await writeFile(harness, text.replace(/^export function itRunsEveryBlock.*/m, '$&\n  ran.clear()'))
   if (isBefore(release, '0.6.0')) {
     // A test of the recipes imports this private module, from the place that it had in those releases.
     await writeFile(join(tree, 'src/client/page/ice-servers.ts'), "export * from './network/ice-servers.js'\n")
