@@ -5,7 +5,7 @@ import { chromium, expect } from '@playwright/test'
 import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
 import { root } from '../../scripts/tree.js'
 import { copyTree } from '../../src/command/trees.js'
-import { openPages, removeAndRestore, shows, writeTogether } from '../browser/notes.js'
+import { openPages, press, removeAndRestore, shows, writeTogether } from '../browser/notes.js'
 import { statusOf } from '../package/bar.js'
 import type { Tool } from './table.js'
 
@@ -28,6 +28,8 @@ export const notes: Tool = {
       await expect(statusOf(ann)).toHaveText('Saved', { timeout: 60_000 })
       await ann.goto('about:blank')
       await ben.goto(link)
+      // "Remove" has also taken his name for this note off the browser.
+      await press(ben, 'I am Ben')
       await shows(ben, 'Tent and stove')
       expect(people.errors).toEqual([])
     } finally {
