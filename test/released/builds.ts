@@ -31,6 +31,7 @@ export const releases = {
   '0.12.0': { commit: 'b6e99acb404f060b176bd11632841f239850347d', machineVersion: 7, wire: 7 },
   '0.13.0': { commit: 'fbef7891879406060a01be3a4dd0480a07e8f539', machineVersion: 8, wire: 7 },
   '0.14.0': { commit: '81a6370a57fdd8c1232d914931170541eab8fd6d', machineVersion: 8, wire: 7 },
+  '0.15.0': { commit: '6a139a4eb4b55db59fb37e40815c1edc75ffcab6', machineVersion: 8, wire: 7 },
 } as const
 
 export type Release = keyof typeof releases
