@@ -19,7 +19,7 @@ const continueAfter = 3_000
 
 /** Resolves without waiting for other gates. These defaults have `merge: 'keys'`, so only writes of the same key conflict in a merge. */
 export function joinVenue(name: string, signaling: string): Promise<Room> {
-  return join(name, { defaults: '2027-01', signaling, partition: 'continue', continueAfter })
+  return join(name, { defaults: '2027-02', signaling, partition: 'continue', continueAfter })
 }
 
 export class Gate {

@@ -110,8 +110,8 @@ describe('join', () => {
     expect(checkJoin('r', undefined)).toEqual({
       room: 'r',
       keys: null,
-      merge: 'store',
-      largeStore: false,
+      merge: 'keys',
+      warnOfUnsaved: true,
       urls: [],
       transports: [],
       admission: 'any',

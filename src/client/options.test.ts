@@ -3,11 +3,13 @@ import { checkJoin } from './options.js'
 
 afterEach(() => vi.restoreAllMocks())
 
-it('join() warns once of an unknown option, and continues', () => {
-  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
-  checkJoin('r', { signalling: 'wss://a.example', linger: 0 })
-  expect(checkJoin('r', { signalling: 'wss://a.example' }).urls).toEqual([])
-  expect(warn.mock.calls).toEqual([[expect.stringMatching(/options\.signalling.*signaling, token/)]])
+it.each([
+  ['signalling', /^options\.signalling: unknown option.*signaling, token/],
+  ['largeStore', /^options\.largeStore: unknown option/],
+  ['password', /^options\.password: unknown option.*options\.secret from createSecret/],
+])('join() refuses the option %s', (name, message) => {
+  const refusal = expect.objectContaining({ name: 'TypeError', message: expect.stringMatching(message) })
+  expect(() => checkJoin('r', { [name]: 'x', linger: 0 })).toThrow(refusal)
 })
 
 it('join() does not warn of known options', () => {

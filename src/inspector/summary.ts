@@ -100,7 +100,7 @@ function whyNotReady({ room, peer }: RoomReader, { reason, missing, message }: W
       return {
         cause: [`Locks and writes need a majority of the ${voters}. Out of reach: ${peers}.`],
         remedy:
-          "Open the room in those browsers again. If they are gone for good, call room.recover(). With a mailbox and defaults: '2027-02', a page that reaches the server goes on by itself. Variables and presence work meanwhile.",
+          'Open the room in those browsers again. If they are gone for good, call room.recover(). With a mailbox, a page that reaches the server goes on by itself. Variables and presence work meanwhile.',
       }
     }
   }

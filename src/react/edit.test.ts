@@ -10,7 +10,7 @@ import { type EditView, RoomProvider, useEdit } from './index.js'
 import { render } from './test-render.js'
 
 const sentence = 'Do not, whatever he says, send the invoice'
-const options = { defaults: '2027-01', onWaiting() {} } as const
+const options = { defaults: '2027-02', onWaiting() {} } as const
 
 /** Ann has the field. Ben and a third browser keep the majority without her. */
 async function open(idle?: number) {

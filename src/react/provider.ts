@@ -102,7 +102,7 @@ async function joinLate(
 ): Promise<RegisteredRoom> {
   await leaving.get(name)
   ending.signal.throwIfAborted()
-  // A copy has only the keys that the app gave: `secret: undefined` makes `join` warn.
+  // A copy has only the keys that the app gave: `secret: undefined` makes `join` reject.
   const options: Record<string, unknown> = { ...latest.current }
   for (const [key, value] of Object.entries(options)) {
     if (typeof value !== 'function') continue

@@ -20,8 +20,8 @@ interface Objects<T> {
 /**
  * A variable of the provider's room, used like `useState`. The value is `initial` until `isLoaded`.
  * `set` resolves and rejects as that of a variable does. A function given to it runs once the
- * variable has loaded, so that it does not replace a saved value by one computed from `initial`. With
- * `until: 'synced'` a new browser loads the room's value first. `set` stays the same function when `initial` changes.
+ * variable has loaded, so that it does not replace a saved value by one computed from `initial`.
+ * A new browser loads the room's value first. `set` stays the same function when `initial` changes.
  *
  * Throws `MissingProviderError`, and as `room.variable` does.
  */

@@ -75,7 +75,7 @@ function nextSecond() {
 const settings = {
   pause: {},
   continue: { partition: 'continue' },
-  defaults: { defaults: '2027-01' },
+  defaults: { defaults: '2027-02' },
 } as const
 
 for (const setting of ['pause', 'continue', 'defaults'] as const) {

@@ -1,4 +1,4 @@
-/** People with `defaults: '2027-01'` who work on one board on different days. */
+/** People with `defaults: '2027-02'` who work on one board on different days. */
 import { describe, expect, it } from 'vitest'
 import type { Room } from '../../src/client/room.js'
 import { editKey } from '../../src/client/store/edit.js'
@@ -7,7 +7,7 @@ import { abroad, allInOne, lease, night, ready, set, storeOf, visit } from './ap
 import { listOf } from './gates.js'
 import { Story, withLease } from './story.js'
 
-const invited = { defaults: '2027-01', create: false } as const
+const invited = { defaults: '2027-02', create: false } as const
 
 /** Three voters that have a key `text`, unless there is `no command`. `back` opens a new tab in the browser of an earlier one. */
 async function openBoard(seed: string, before: 'a write' | 'no command' | 'a snapshot' = 'a write') {

@@ -5,7 +5,7 @@ import { everyNth } from '../thorough.js'
 import { abroad, accepted, get, lease, night, ready, set, visit } from './apart.js'
 import { Story } from './story.js'
 
-const defaults = { defaults: '2027-01' } as const
+const defaults = { defaults: '2027-02' } as const
 const resume = { resume: true }
 /** Times after a change, ms. Ann's round trip takes 80. */
 const instants = everyNth([50, 0, 20, 40, 80, 100], 6)

@@ -83,7 +83,7 @@ it('a newcomer that reopens the room alone says why its list does not load', asy
   const { story, member, arrive } = await roomWith(400)
   const first = await arrive()
   await night(story, member, first)
-  const tab = await ready(story, visit(story, { ...options, defaults: '2027-01' }, first))
+  const tab = await ready(story, visit(story, { ...options, defaults: '2027-02' }, first))
   const size = story.watch(sizeAtLoad(tab))
   await story.pass(5_000)
   expect([size.at, warn.mock.calls]).toEqual([null, [[expect.stringContaining('variables wait for a member')]]])

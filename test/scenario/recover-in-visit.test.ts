@@ -6,7 +6,7 @@ it("[N12] recover() in the middle of a visit leaves a cut-off holder's lock to i
   const story = new Story('recover in a visit', { registrar: true })
   const { sim } = story
   const createBrowser = sim.createBrowser.bind(sim)
-  sim.createBrowser = (clock) => Object.assign(createBrowser(clock), { joinOptions: { defaults: '2027-01' } })
+  sim.createBrowser = (clock) => Object.assign(createBrowser(clock), { joinOptions: { defaults: '2027-02' } })
   const tabs = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
   const [ann, ben] = tabs
   const lock = await story.acquire(ann, 'printer')

@@ -1,4 +1,4 @@
-/** Second visits with `defaults: '2027-01'`, whose `partition` is `'reopen'`. */
+/** Second visits with `defaults: '2027-02'`, whose `partition` is `'reopen'`. */
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import { Prng } from '../../src/simulation/doubles/prng.js'
@@ -23,7 +23,7 @@ import {
 import { listOf } from './gates.js'
 import { Story } from './story.js'
 
-const defaults = { defaults: '2027-01' } as const
+const defaults = { defaults: '2027-02' } as const
 const invited = { ...defaults, create: false }
 
 /** Browsers that all vote. The first one leads, and has written a title. */

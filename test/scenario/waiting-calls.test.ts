@@ -31,7 +31,7 @@ describe('[S16] a read behind updates without `batch`', () => {
 })
 
 describe('[N12] a message right after `join` with `defaults`', () => {
-  const defaults = { defaults: '2027-01' } as const
+  const defaults = { defaults: '2027-02' } as const
   const invited = { ...defaults, create: false }
 
   async function meet(seed: string) {

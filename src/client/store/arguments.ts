@@ -51,7 +51,7 @@ export function checkConsistency(consistency: unknown): 'linearizable' | 'local'
   throw new TypeError(`options.consistency: expected 'linearizable' or 'local', got ${String(consistency)}`)
 }
 
-/** The field that `merge` adds to a transaction. The default adds none, so that older members can apply it. */
+/** The field that `merge` adds to a transaction. `store` adds none. */
 export type MergeRule = { readonly merge: 'keys' } | null
 
 export function checkMerge(merge: unknown = 'store'): MergeRule {

@@ -33,7 +33,7 @@ export function handleOf<H extends object>(scope: Scope, name: string, options: 
   const {
     initial,
     conflict,
-    until = 'local',
+    until = 'synced',
   } = optionsOf(options, 'a variable', name.startsWith('*') ? 'conflict, until' : 'initial, conflict, until')
   if (until !== 'local' && until !== 'synced')
     throw new TypeError(`options.until: expected 'local' or 'synced', got ${String(until)}`)
