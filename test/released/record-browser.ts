@@ -36,7 +36,7 @@ if (!/^\d+\.\d+\.\d+$/.test(version ?? ''))
 
 /** Ann's text crosses Ben's. Then she goes offline, and a call of hers waits. */
 async function typeAndWait(): Promise<Pick<RecordedBrowser, 'draft' | 'mark'>> {
-  const trip = new Trip(todaysPages, {}, { defaults: '2027-02' })
+  const trip = new Trip(todaysPages, {})
   const [ben, ann] = [await trip.enter('ben'), await trip.enter('ann')]
   const browser = doublesOf(trip.network).seats().at(-1)?.browser as SimBrowser
   await trip.done(ben.room.store.set('note', 'Note:'))

@@ -21,7 +21,7 @@ const secret = await code.createSecret('trip')
 
 /** Resolves with the box after `work`. */
 async function after(copies: Copies, work: (trip: Trip) => Promise<void>): Promise<Copies> {
-  const trip = new Trip(code, copies, { secret, defaults: '2027-02' })
+  const trip = new Trip(code, copies, { secret })
   await work(trip)
   const result = trip.copies
   await trip.network.close()

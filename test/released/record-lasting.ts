@@ -16,7 +16,7 @@ const secret = await code.createSecret('trip')
 
 /** Resolves with the box after one visit of a new browser. */
 async function visit(its: PageCode, copies: Copies, user: string, work: (room: Room, trip: Trip) => Promise<unknown>) {
-  const trip = new Trip(its, copies, { secret, seed: user, defaults: '2027-02' })
+  const trip = new Trip(its, copies, { secret, seed: user })
   const { room, end } = await trip.enter(user)
   await work(room, trip)
   await end()

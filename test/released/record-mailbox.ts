@@ -12,10 +12,12 @@ import { type Copies, type RecordedMailbox, rules, Trip } from './stored-mailbox
 
 const release = releaseNamed(process.argv[2] ?? '')
 const code = await loadPageCode(release)
+/** Without a witness and without `changes`. Releases after 0.15.0 lack this date. */
+const defaults = '2027-01'
 
 /** Two people come in turn, so the copy is that of a fork, and its variables and its document have two writers. */
 async function takeTurns(secret?: string): Promise<{ copies: Copies; token: number }> {
-  const trip = new Trip(code, {}, { secret })
+  const trip = new Trip(code, {}, { secret, defaults })
   let token = 0
   for (const user of ['ann', 'ben']) {
     const { room, end } = await trip.enter(user)
@@ -45,7 +47,7 @@ async function takeTurns(secret?: string): Promise<{ copies: Copies; token: numb
 }
 
 async function goApart(): Promise<Pick<RecordedMailbox, 'parted' | 'carried'>> {
-  const trip = new Trip(code, {})
+  const trip = new Trip(code, {}, { defaults })
   const founder = await trip.enter('ann')
   await trip.done(code.replicate(founder.room, 'chess', rules).dispatch('first'))
   await founder.end()
@@ -54,7 +56,7 @@ async function goApart(): Promise<Pick<RecordedMailbox, 'parted' | 'carried'>> {
   // Each person has a box of their own, so that neither carries the other's copy.
   const parted: Copies = {}
   for (const user of ['ben', 'cat']) {
-    const alone = new Trip(code, trip.copies, { seed: user })
+    const alone = new Trip(code, trip.copies, { seed: user, defaults })
     const { room, end } = await alone.enter(user)
     await alone.done(room.store.set(user, 1))
     await alone.done(room.store.set('city', `city of ${user}`))
@@ -64,7 +66,7 @@ async function goApart(): Promise<Pick<RecordedMailbox, 'parted' | 'carried'>> {
     Object.assign(parted, alone.copies)
   }
 
-  const together = new Trip(code, parted)
+  const together = new Trip(code, parted, { defaults })
   await (await together.enter('dan')).end()
   await together.network.close()
   return { parted, carried: together.copies }

@@ -22,7 +22,7 @@ export interface RecordedVersions {
 const release = releaseNamed(process.argv[2] ?? '')
 const code = await loadPageCode<{ keepVersions: typeof keepVersions }>(release, 'src/versions/index.ts')
 const secret = await code.createSecret('trip')
-const trip = new Trip(code, {}, { secret, defaults: '2027-02' })
+const trip = new Trip(code, {}, { secret })
 
 async function enter(user: string) {
   const { room, end } = await trip.enter(user)

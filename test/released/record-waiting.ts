@@ -33,7 +33,7 @@ const code = await loadPageCode<{ doublesOf: typeof doublesOf; editKey: typeof e
 const secret = await code.createSecret('trip')
 const ignore = (): void => {}
 
-const tripWith = (copies: Copies, seed = ''): Trip => new Trip(code, copies, { secret, seed, defaults: '2027-02' })
+const tripWith = (copies: Copies, seed = ''): Trip => new Trip(code, copies, { secret, seed })
 const lastBrowser = ({ network }: Trip) => code.doublesOf(network).seats().at(-1)?.browser as SimBrowser
 
 /** Takes Ann's line, and with it her storage. */

@@ -21,7 +21,7 @@ describe.each(['0.12.0', '0.13.0'])('the box of %s', (release) => {
 
   /** Two newcomers in turn find the whole room, and add to it. Resolves with the reasons of their mailboxes' errors. */
   async function visitTwice(copies: Copies) {
-    const trip = new Trip(todaysPages, copies, { secret: recorded.secret, defaults: '2027-02' })
+    const trip = new Trip(todaysPages, copies, { secret: recorded.secret })
     onTestFinished(() => trip.network.close())
     const reasons = []
     for (const [i, user] of ['eve', 'fay'].entries()) {

@@ -12,7 +12,7 @@ describe.each(['0.13.0'])('the box of %s', (release) => {
   const { secret, seed, voted, apart, ofOlder }: RecordedLasting = JSON.parse(gunzipSync(readFileSync(file)).toString())
 
   async function enter(copies: Copies, user: string) {
-    const trip = new Trip(todaysPages, copies, { secret, defaults: '2027-02' })
+    const trip = new Trip(todaysPages, copies, { secret })
     onTestFinished(() => trip.network.close())
     const { room, end } = await trip.enter(user)
     const barrier = room.barrier<string>('match', match)

@@ -23,7 +23,7 @@ async function storeOf(trip: Trip, room: Room) {
   )
 }
 
-describe.each(['0.11.0', '0.12.0'])('the mailbox of %s', (release) => {
+describe.each(['0.11.0', '0.12.0', '0.15.0'])('the mailbox of %s', (release) => {
   const file = new URL(`mailbox-${release}.json.gz`, import.meta.url)
   const recorded: RecordedMailbox = JSON.parse(gunzipSync(readFileSync(file)).toString())
 

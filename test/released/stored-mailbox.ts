@@ -77,6 +77,7 @@ interface TripOptions {
   readonly secret?: string | undefined
   /** Trips with the same copies and the same seed give their peers the same ids. */
   readonly seed?: string
+  /** The date '2027-01' is only for the code of a release up to 0.15.0. Default: '2027-02'. */
   readonly defaults?: '2027-01' | '2027-02'
 }
 
@@ -107,7 +108,7 @@ export class Trip {
   readonly #secret: string | undefined
   readonly #defaults: TripOptions['defaults']
 
-  constructor(code: PageCode, copies: Copies, { secret, seed = '', defaults = '2027-01' }: TripOptions = {}) {
+  constructor(code: PageCode, copies: Copies, { secret, seed = '', defaults = '2027-02' }: TripOptions = {}) {
     this.#defaults = defaults
     this.#code = code
     this.#copies = new Map(Object.entries(copies))
@@ -134,7 +135,7 @@ export class Trip {
   async open(user: string): Promise<{ room: Room; page: TestPage }> {
     const page = this.network.page(user)
     const options = {
-      defaults: this.#defaults,
+      defaults: this.#defaults as '2027-02',
       signaling: '/signal',
       user,
       ...(this.#secret && { secret: this.#secret }),

@@ -25,7 +25,7 @@ describe.each(['0.14.0'])('the versions of %s', (release) => {
   const box = Object.keys(recorded.copies).find(isVersion)?.split('/')[0]
 
   async function enter(copies: Copies) {
-    const trip = new Trip(todaysPages, copies, { secret: recorded.secret, defaults: '2027-02' })
+    const trip = new Trip(todaysPages, copies, { secret: recorded.secret })
     const { room } = await trip.enter('cat')
     const [provider, title] = [new ComityProvider(room, 'notes', new Doc()), room.variable('title')]
     const [get, errors] = [vi.spyOn(trip.storage, 'get'), [] as Error[]]

@@ -20,7 +20,7 @@ describe.each(['0.14.0'])('%s has left', (release) => {
   )
 
   function plan(copies: Copies) {
-    const trip = new Trip(todaysPages, copies, { secret, defaults: '2027-02' })
+    const trip = new Trip(todaysPages, copies, { secret })
     onTestFinished(() => trip.network.close())
     const lastBrowser = () => doublesOf(trip.network).seats().at(-1)?.browser as SimBrowser
     const storeOf = async ({ store }: Room) =>

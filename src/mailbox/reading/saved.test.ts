@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { resumeTrip } from '../../../test/released/stored-histories.js'
 import type { Waiting } from '../../client/page/waiting/waiting.js'
 import { doublesOf } from '../../testing/doubles.js'
 import type { MemoryPage } from '../../testing/page.js'
@@ -12,8 +13,12 @@ const ticket = ({ done }: Trip, { room }: Person) => done(room.counter('tickets'
 const takeSeat = async ({ done }: Trip, { room }: Person, seat: string) =>
   (await done(room.store.update(seat, (owner) => owner ?? room.user))).value
 
-/** Takes the old date, since a page with a witness decides nothing offline. */
-const planOfflineDecisions = () => planTrip('/signal', {}, { defaults: '2027-01' })
+/** Ann is offline, and her browser has decisions that 0.15.0 made offline. Today's pages make none there. */
+async function resumeOffline(history: Parameters<typeof resumeTrip>[0]) {
+  const trip = await resumeTrip(history)
+  trip.network.goOffline('ann')
+  return trip
+}
 
 /** Ann has left last, opens the app offline, and writes one key so many times. */
 async function annWritesOffline(trip: Trip, times: number) {
@@ -62,14 +67,8 @@ describe('[X7] saved work never loses to unsent work', () => {
   )
 
   it('the log of a closed tab does not bring the longer history back', async () => {
-    const trip = await planOfflineDecisions()
+    const trip = await resumeOffline('twoLogs')
     const { enter, network } = trip
-    const first = await annWritesOffline(trip, 10)
-    await ticket(trip, first)
-    // The next page gets this tab's log, and the first tab's has the only vote.
-    const second = await enter('ann', { role: 'learner' })
-    await network.advance(3_000)
-    for (const { page } of [first, second]) page.crash()
     const ben = await enter('ben')
     for (let i = 0; i < 3; i++) await ticket(trip, ben)
     await ben.saved()
@@ -94,40 +93,31 @@ describe('[X7] saved work never loses to unsent work', () => {
     expect([await ticket(trip, ann), await ticket(trip, ben)]).toEqual([4, 5])
   })
 
-  it.each([1, 2])('a saved phase stays after she has passed %i offline', async (count) => {
-    const trip = await planOfflineDecisions()
-    const { enter, visit, network, done } = trip
-    const vote = async ({ room }: Person) =>
-      (await done(room.barrier('vote', { parties: 1, count: 'users' }).wait({ value: room.user }))).phase
-    await visit('ann', vote)
-    network.goOffline('ann')
+  it.each(['onePhase', 'twoPhases'] as const)(
+    'a saved phase stays after she has passed %s offline',
+    async (history) => {
+      const trip = await resumeOffline(history)
+      const { enter, visit, network, done } = trip
+      const vote = async ({ room }: Person) =>
+        (await done(room.barrier('vote', { parties: 1, count: 'users' }).wait({ value: room.user }))).phase
+      const ann = await enter('ann')
+      expect(await visit('ben', vote)).toBe(2)
+      network.goOnline('ann')
+      await network.advance(3_000)
+      await ann.saved()
+      const view = ann.room.barrier('vote', { parties: 1, count: 'users' }).observe()
+      await done(view.loaded)
+      expect([view.current.last?.values?.get('ben'), await ann.store()]).toEqual(['ben', { note: 1 }])
+    },
+  )
+
+  it('a saved phase stays after she has passed more offline, hours later and so under higher tokens', async () => {
+    const { enter, network, done } = await resumeOffline('latePhases')
     const ann = await enter('ann')
-    for (let i = 0; i < count; i++) await vote(ann)
-    await ann.set('note', 1)
-    expect(await visit('ben', vote)).toBe(2)
     network.goOnline('ann')
     await network.advance(3_000)
     await ann.saved()
     const view = ann.room.barrier('vote', { parties: 1, count: 'users' }).observe()
-    await done(view.loaded)
-    expect([view.current.last?.values?.get('ben'), await ann.store()]).toEqual(['ben', { note: 1 }])
-  })
-
-  it('a saved phase stays after she has passed more offline, hours later and so under higher tokens', async () => {
-    const trip = await planOfflineDecisions()
-    const { enter, visit, network, done } = trip
-    const barrierOf = ({ room }: Person) => room.barrier('vote', { parties: 1, count: 'users' })
-    const vote = (person: Person) => done(barrierOf(person).wait({ value: person.room.user }))
-    await visit('ann', vote)
-    await visit('ben', vote)
-    await network.advance(3 * 3_600_000)
-    network.goOffline('ann')
-    const ann = await enter('ann')
-    for (let i = 0; i < 2; i++) await vote(ann)
-    network.goOnline('ann')
-    await network.advance(3_000)
-    await ann.saved()
-    const view = barrierOf(ann).observe()
     await done(view.loaded)
     expect([...(view.current.last?.values?.keys() ?? [])]).toEqual(['ben'])
   })
@@ -135,12 +125,11 @@ describe('[X7] saved work never loses to unsent work', () => {
   it.each([false, true])(
     'a call that she makes as she wakes does not overtake the carry of a saved seat, frozen: %s',
     async (frozen) => {
-      const trip = await planOfflineDecisions()
-      const { visit, network, done } = trip
+      const trip = await resumeOffline('noteAndTicket')
+      const { enter, visit, network, done } = trip
       const doubles = doublesOf(network)
       const take = ({ room }: Person) => done(room.store.compareAndSet('seat', { revision: 0 }, room.user))
-      const ann = await annWritesOffline(trip, 1)
-      await ticket(trip, ann)
+      const ann = await enter('ann')
       const page = ann.page as MemoryPage
       page.setCondition({ visible: false, phone: true, frozen })
       await network.advance(1_000)
@@ -157,15 +146,12 @@ describe('[X7] saved work never loses to unsent work', () => {
   )
 
   it.each(['alone', 'in a second tab'])('tokens stay above a saved one when she carries its copy %s', async (how) => {
-    const trip = await planOfflineDecisions()
+    const trip = await resumeOffline('ticket')
     const { enter, visit, network, done } = trip
     const write = ({ room }: Person) =>
       done(room.locks.request('till', (lock) => room.store.set('till', 1, { fence: lock }).then(() => lock.token)))
-    await visit('ann', ({ set }) => set('city', 'Porto'))
-    network.goOffline('ann')
     const first = await enter('ann')
     const ann = how === 'alone' ? first : await enter('ann')
-    await ticket(trip, ann)
     const his = await visit('ben', write)
     network.goOnline('ann')
     await network.advance(3_000)
