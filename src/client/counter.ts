@@ -1,6 +1,6 @@
 import { counterNameMax } from '../machine/counter/limits.js'
-import { checkInteger, checkText, typeOf } from './arguments.js'
-import { optionsOf } from './ignored-options.js'
+import { checkInteger, checkText } from './arguments.js'
+import { checkNoOptions } from './ignored-options.js'
 import type { Scope } from './scope.js'
 
 /**
@@ -42,7 +42,7 @@ export class RoomCounter implements Counter {
   }
 
   async add(n: number = 1, options?: unknown): Promise<number> {
-    warnOfOptions(options)
+    checkNoOptions(options, 'a counter')
     const by = checkInteger(n, 'n')
     const { type, value } = await this.#scope.write({ type: 'counter.add', name: this.name, by })
     if (type === 'counter.added') return value
@@ -50,7 +50,7 @@ export class RoomCounter implements Counter {
   }
 
   async compareAndSet(expected: number, next: number, options?: unknown): Promise<boolean> {
-    warnOfOptions(options)
+    checkNoOptions(options, 'a counter')
     const values = { expected: checkInteger(expected, 'expected'), next: checkInteger(next, 'next') }
     const { swapped } = await this.#scope.write({ type: 'counter.compareAndSet', name: this.name, ...values })
     return swapped
@@ -59,9 +59,4 @@ export class RoomCounter implements Counter {
   async get(): Promise<number> {
     return this.#scope.view('counter', this.name)
   }
-}
-
-/** A counter has no options. Other further arguments, such as the index of `map`, are no mistake. */
-function warnOfOptions(options: unknown): void {
-  if (typeOf(options) === 'object') optionsOf(options, 'a counter', '')
 }

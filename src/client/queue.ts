@@ -19,7 +19,7 @@ import { Hold, type HoldEvents, type HoldSource, type HoldState, holdOf } from '
 import { checkFunction, checkOnError, repeat, unlessAborted, whileInRoom } from './holds/loop.js'
 import { observePart } from './holds/observe.js'
 import type { Loss } from './holds/request.js'
-import { optionsOf, waitOptions } from './ignored-options.js'
+import { checkNoOptions, optionsOf, waitOptions } from './ignored-options.js'
 import type { Liveness } from './liveness.js'
 import type { Loadable } from './observable.js'
 import type { Scope } from './scope.js'
@@ -273,7 +273,8 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
     })
   }
 
-  async retry(key?: string): Promise<number> {
+  async retry(key?: string, options?: unknown): Promise<number> {
+    checkNoOptions(options, 'queue.retry()')
     const chosen = key === undefined ? null : checkKey(key)
     const { count } = await this.#scope.write({ type: 'queue.retry', prefix: this.prefix, key: chosen })
     return count

@@ -19,8 +19,8 @@ afterEach(async () => {
 })
 
 it.each(['password', 'passphrase', 'roomKey'])('join() with %s says that only secret closes a room', async (key) => {
-  await network.page().join('r', { [key]: 'sesame' })
-  expect(warnings).toEqual([expect.stringMatching(new RegExp(`options.${key}.* open .*options.secret`))])
+  const joining = network.page().join('r', { [key]: 'sesame' })
+  await expect(joining).rejects.toThrow(new RegExp(`options.${key}.*options.secret`))
 })
 
 it('a provider with the password of y-webrtc says the same', async () => {
@@ -49,15 +49,12 @@ it('a fence for a variable is refused, and the error names the store', async () 
   await expect(Reflect.apply(variable.delete, variable, [options])).rejects.toThrow(/options\.fence.*room\.store/)
 })
 
-it('a fence for a counter or a calendar gets a warning that names the store', async () => {
+it('a fence for a counter or a calendar is refused, and the error names the store', async () => {
   const room = await network.page().join('r')
   const options = { fence: await room.locks.acquire('x') } as never
   const counter = room.counter('x')
-  await Reflect.apply(counter.add, counter, [1, options])
-  await room.calendar('x/').book({ start: 0, end: 1 }, options)
-  expect(warnings).toEqual(
-    ['counter', 'calendar'].map((what) => expect.stringMatching(`${what} ignores options.fence.*room.store`)),
-  )
+  await expect(Reflect.apply(counter.add, counter, [1, options])).rejects.toThrow(/options\.fence.*room\.store/)
+  await expect(room.calendar('x/').book({ start: 0, end: 1 }, options)).rejects.toThrow(/options\.fence.*room\.store/)
 })
 
 it("onWaiting names continueAfter to a lone page with 'continue' for which no call waits", async () => {

@@ -1,4 +1,4 @@
-/** A call uses each option that it gets, or warns of it. */
+/** A call uses each option that it gets, or refuses it. Only a lock warns instead, as Web Locks ignore unknown options. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import type { Room } from '../index.js'
 import { createNetwork, type TestNetwork } from './index.js'
@@ -39,14 +39,39 @@ it('compareAndSet() takes ephemeral and whenNoQuorum', async () => {
   await expect(refused).rejects.toMatchObject({ code: 'no-quorum' })
 })
 
-it('a lock in the place of the options gets one warning that names fence', async () => {
-  const { store, locks } = await network.page().join('r')
+it('{ lock }, or a lock in the place of the options, is a TypeError that names fence, and nothing is written', async () => {
+  const room = await network.page().join('r')
+  const { store, locks } = room
+  await store.set('k', 0)
   const lock = await locks.acquire('x')
-  for (const options of [lock, lock, { lock }]) await store.set('k', 1, options as never)
-  expect(warnings).toEqual([
-    expect.stringMatching(/store\.set\(\).*\{ fence: lock \}/),
-    expect.stringMatching(/store\.set\(\) ignores options\.lock.*fence/),
-  ])
+  const [counter, calendar, queue] = [room.counter('n'), room.calendar('c/'), room.queue('q/')]
+  const { key } = await calendar.book({ start: 0, end: 1 })
+  const before = await store.entries()
+  for (const options of [{ lock }, lock, { name: lock.name, token: lock.token }] as never[]) {
+    const writes = [
+      store.set('k', 1, options),
+      store.update('k', () => 1, options),
+      store.delete('k', options),
+      store.compareAndSet('k', { value: 0 }, 1, options),
+      store.transact({ then: [{ delete: 'k' }] }, options),
+      queue.push(1, options),
+      calendar.book({ start: 1, end: 2 }, options),
+      calendar.move(key, { start: 1, end: 2 }, options),
+      Reflect.apply(calendar.cancel, calendar, [key, options]),
+      Reflect.apply(counter.add, counter, [1, options]),
+      Reflect.apply(counter.compareAndSet, counter, [0, 1, options]),
+      room.variable('v').set(1, options),
+    ]
+    const reason = expect.objectContaining({ name: 'TypeError', message: expect.stringContaining('fence') })
+    expect(await Promise.allSettled(writes)).toEqual(writes.map(() => ({ status: 'rejected', reason })))
+  }
+  expect([await store.entries(), await counter.get(), room.variable('v').current]).toEqual([before, 0, undefined])
+})
+
+it('a write without options takes an event or an index as a further argument', async () => {
+  const counter = (await network.page().join('r')).counter('n')
+  for (const more of [new Event('click'), 0, [1]]) await Reflect.apply(counter.add, counter, [1, more])
+  expect(await counter.get()).toBe(3)
 })
 
 const signal = undefined as never
@@ -113,11 +138,29 @@ const calls: Record<string, (room: Room, more: object) => unknown> = {
   import: async (room, more) => room.import(await room.export(), { overwrite: true, ...more }),
 }
 
-it.each(Object.entries(calls))('%s warns once of a misspelt option, and of no other', async (name, call) => {
+const ofLocks = ['request', 'requestAll', 'acquire', 'upgrade', 'revoke']
+
+it.each(ofLocks)('%s warns once of a misspelt option, and of no other', async (name) => {
   const room = await network.page().join('r')
   for (const more of [{}, { [`${name}Typo`]: 1 }, { [`${name}Typo`]: 1 }]) {
-    Promise.resolve(call(room, more)).catch(nothing)
+    Promise.resolve(calls[name]?.(room, more)).catch(nothing)
     await network.advance(200)
   }
   expect(warnings).toEqual([expect.stringMatching(`ignores .*\\.${name}Typo`)])
 })
+
+it.each(Object.entries(calls).filter(([name]) => !ofLocks.includes(name)))(
+  '%s refuses a misspelt option, and no other',
+  async (_, call) => {
+    const room = await network.page().join('r')
+    const errors: unknown[] = []
+    const attempt = async (more: object) => call(room, more)
+    for (const more of [{ typo: 1 }, {}]) {
+      attempt(more).catch((error) => errors.push(error))
+      await network.advance(200)
+    }
+    expect(errors.filter((error) => error instanceof TypeError).map(String)).toEqual([
+      expect.stringMatching(/\.typo: .* has no such option/),
+    ])
+  },
+)
