@@ -1,6 +1,6 @@
 /** The forms of an invite link. An anchor is what follows the `#`, which a browser sends to no server. */
 import { inviteOf } from './passes.js'
-import { isSecretOf } from './rooms.js'
+import { cleanSecret, isSecretOf } from './rooms.js'
 
 /** The most places of a pasted text that are checked for a secret. Each check derives keys, and a wrapped link has a few. */
 const placesMax = 500
@@ -41,6 +41,12 @@ export function linkTo(secret: string, { hash, href }: Pick<URL, 'hash' | 'href'
   const route = isTakenForRoute(anchor) ? '/' : anchor.replace(/([/?&#]|%\w\w)invite(=|%3D)[\da-f]{16}[^&#]*/gi, '')
   const [, path, query, inner] = /^([^?&#]*)[?&]?([^#]*)(.*)/.exec(route) ?? []
   return new URL(`#${path}?${query && `${query}&`}invite=${invite}${inner}`, href).href
+}
+
+/** The page's address if it has that secret of the app's. Any other address would lead a person into another room. */
+export function addressWith(secret: string): string | undefined {
+  const href = globalThis.location?.href
+  return href?.toLowerCase().includes(cleanSecret(secret)) ? href : undefined
 }
 
 /** Some mail programs write `%23` for `#`. If `isLink` takes what follows, this loads the real link and returns true. */

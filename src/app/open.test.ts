@@ -1,5 +1,6 @@
-import { expect, it } from 'vitest'
-import { forget, RoomLeftError } from '../index.js'
+import { expect, it, vi } from 'vitest'
+import { peerOf } from '../client/entry-peer.js'
+import { forget, type Room, RoomLeftError } from '../index.js'
 import { observeMailbox } from '../mailbox/index.js'
 import { inviteLink, nameRoom, observePeople, observeSummary, openRoom } from './index.js'
 import { listRooms } from './rooms.js'
@@ -36,6 +37,29 @@ it("joins with a mailbox and the guide's defaults, unless the app says otherwise
   const own = await open('ben', '/', { server: false, signaling: '/signal', user: 'ben', until: 'ready' })
   expect([own.room.status, own.room.user, observeMailbox(own.room).current.state]).toEqual(['ready', 'ben', 'unused'])
   await own.shows('On this device')
+})
+
+it.each([
+  ['a key', (room: Room) => room.store.set('milk', 1)],
+  ['a variable', (room: Room) => room.variable('milk').set(1)],
+])('the first write of %s asks the browser to keep the storage, once', async (_title, write) => {
+  const { open, done } = await planVisits()
+  const { room, shows } = await open('ann')
+  const persist = vi.spyOn(peerOf(room).platform.siteStorage, 'persist')
+  await shows('Saved')
+  expect(persist).not.toHaveBeenCalled()
+  await done<unknown>(write(room))
+  await done<unknown>(write(room))
+  expect(persist).toHaveBeenCalledOnce()
+})
+
+it('a write does not ask a browser that would show a prompt', async () => {
+  const { open, done } = await planVisits()
+  vi.stubGlobal('CSS', { supports: (condition: string) => condition.startsWith('-moz-') })
+  const { room } = await open('ann')
+  const persist = vi.spyOn(peerOf(room).platform.siteStorage, 'persist')
+  await done(room.store.set('milk', 1))
+  expect(persist).not.toHaveBeenCalled()
 })
 
 it('a signal ends the question and the bar', async () => {
