@@ -106,8 +106,8 @@ export const onlyInAllFiles: readonly string[] = [
   // The installed package in further settings: from git, and beside other versions of its optional packages.
   'test/package/git.test.ts',
   'test/package/peers.test.ts',
-  // The recipes of earlier releases. CI runs today's, which are nearly the same.
-  'test/released/programs.test.ts',
+  // The recipes of the latest release. CI runs today's, which are nearly the same.
+  'test/released/manual/samples.test.ts',
   // Larger rooms than those of `crowd.test.ts`.
   'test/scenario/growth.test.ts',
 ]

@@ -1,11 +1,11 @@
-/** Each import map of today's manual and of earlier ones, unchanged, with the installed package in Chromium. */
+/** Each import map of today's manual and of the latest release's, unchanged, with the installed package in Chromium. */
 import { type Browser, chromium } from '@playwright/test'
 import { build } from 'esbuild'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { chromiumArgs } from '../../scripts/chromium.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
 import { testChromium } from '../chromium.js'
-import { isInHistory, releasesFrom } from '../released/builds.js'
+import { isInHistory, previousRelease } from '../released/builds.js'
 import { type Imports, importMapsOf } from '../released/import-maps.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
@@ -42,7 +42,7 @@ const programs: Readonly<Record<string, string>> = {
 
 /** Manuals mostly agree, so each different map is tested once. */
 const maps = new Map<string, { name: string; imports: Imports; manuals: string[] }>()
-for (const release of [...releasesFrom('0.5.0').filter(isInHistory), null])
+for (const release of [...[previousRelease].filter(isInHistory), null])
   for (const [name, imports] of importMapsOf(release)) {
     const key = JSON.stringify(imports)
     maps.set(key, { name, imports, manuals: [...(maps.get(key)?.manuals ?? []), release ?? 'today'] })

@@ -3,14 +3,14 @@ import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { cp, mkdir, readdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join, posix } from 'node:path'
-import { root } from '../../scripts/tree.js'
-import { checkOut, type Release, releases } from './builds.js'
+import { root } from '../../../scripts/tree.js'
+import { checkOut, type Release, releases } from '../builds.js'
 
 /** Not copied from today's checkout. */
 const generated = /^(\..*|node_modules|dist|test-results|.*\.tgz)$/
 
 /** The lines that git prints in today's checkout. */
-export function gitLines(...args: string[]): string[] {
+function gitLines(...args: string[]): string[] {
   return execFileSync('git', args, { cwd: root, encoding: 'utf8' }).split('\n').filter(Boolean)
 }
 

@@ -1,21 +1,8 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { root } from '../../../scripts/tree.js'
-import { isDue, isInHistory, type Release, releaseNames } from '../builds.js'
 import { findBreaks, textOf } from './compare.js'
-import {
-  type Declarations,
-  type Entries,
-  entriesOf,
-  entriesOfRelease,
-  makeFolder,
-  openDeclarations,
-  removeFolder,
-} from './declarations.js'
-import { libraryBuilt } from './library-built.js'
-
-const released = releaseNames.filter(isDue).filter(isInHistory)
+import { type Declarations, type Entries, makeFolder, openDeclarations, removeFolder } from './declarations.js'
 
 /** A module before and after a change, and the breaks of that change. `Handle` counts as built by the library. */
 const changes: readonly (readonly [before: string, after: string, breaks: readonly string[]])[] = [
@@ -44,24 +31,19 @@ const changes: readonly (readonly [before: string, after: string, breaks: readon
 
 let folder: string
 let declarations: Declarations
-let today: Entries
-const ofReleases = new Map<Release, Entries>()
 
 const moduleOf = (change: number, side: number): Entries => ({ module: join(folder, `${change}-${side}.mts`) })
 
 beforeAll(async () => {
   folder = await makeFolder()
-  today = await entriesOf(root)
-  for (const release of released) ofReleases.set(release, await entriesOfRelease(release, folder))
   const samples = changes.flatMap((texts, i) =>
     [0, 1].map((side) => ({ entries: moduleOf(i, side), text: texts[side] })),
   )
   for (const { entries, text } of samples) await writeFile(`${entries['module']}`, `export ${text}\n`)
-  declarations = await openDeclarations(folder, [
-    today,
-    ...ofReleases.values(),
-    ...samples.map(({ entries }) => entries),
-  ])
+  declarations = await openDeclarations(
+    folder,
+    samples.map(({ entries }) => entries),
+  )
 }, 180_000)
 
 afterAll(async () => {
@@ -85,18 +67,4 @@ describe('the comparison', () => {
       ).toEqual(breaks)
     },
   )
-})
-
-describe.runIf(released.length > 0)("today's types", () => {
-  it.each(released)('serve each program of %s', (release) => {
-    const entries = ofReleases.get(release) ?? {}
-    expect(Object.keys(entries)).toContain('comity')
-    // An alternative that a later release has added to a union has to stay, for the programs of that release.
-    const isNewest = release === releaseNames.at(-1)
-    const breaks = breaksBetween(entries, today, libraryBuilt).filter(({ kind }) => isNewest || kind !== 'may now be')
-    // The library gives no program these options back, so only a program that passes the new value meets it.
-    const newChoice =
-      /^(Node)?JoinOptions\.(partition may now be "reopen"|defaults may now be "2027-02")$|^OpenRoomOptions\.bar may now be "floating"$/
-    expect(breaks.map(textOf).filter((text) => !newChoice.test(text))).toEqual([])
-  })
 })

@@ -1,0 +1,76 @@
+/**
+ * The samples of the latest release's manual, run by that release's own tests against today's sources. CI leaves this
+ * file out, since it runs today's recipes, which are nearly the same.
+ */
+import { execFile } from 'node:child_process'
+import { readFile, rm } from 'node:fs/promises'
+import { join, relative } from 'node:path'
+import process from 'node:process'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import type { JsonTestResults } from 'vitest/reporters'
+import { root } from '../../../scripts/tree.js'
+import { isInHistory, previousRelease } from '../builds.js'
+import { makeFolder, removeFolder } from '../types/declarations.js'
+import { breaks } from './breaks.js'
+import { mixTree } from './mixed-tree.js'
+
+const [recipes, snippets] = ['test/recipes', 'test/snippets.test.ts']
+/** Bound for one run of tests, ms. A busy machine takes ten times as long as a quiet one. */
+const timeout = 3_600_000
+
+/** Resolves with the output of Vitest in the tree, which runs without the settings of this run of tests. */
+function runVitest(tree: string, ...args: string[]): Promise<string> {
+  const inherited = Object.entries(process.env).filter(([name]) => !/^(VITEST|COMITY_)/.test(name))
+  // Other test files run meanwhile. The option `--maxWorkers` would not reach Vitest's projects.
+  const env = { ...Object.fromEntries(inherited), NO_COLOR: '1', VITEST_MAX_WORKERS: '1' }
+  const options = { cwd: tree, env, timeout, maxBuffer: 2 ** 28 }
+  return new Promise((resolve) => {
+    const vitest = join(root, 'node_modules/vitest/vitest.mjs')
+    execFile(process.execPath, [vitest, 'run', ...args], options, (_error, stdout, stderr) => resolve(stdout + stderr))
+  })
+}
+
+/** The message of each failure, by `FILE: TITLE`, or by `FILE` if the file fails as a whole. */
+function failuresIn(tree: string, { testResults }: JsonTestResults): Map<string, string> {
+  const failures = new Map<string, string>()
+  for (const { name, status, message, assertionResults } of testResults) {
+    const file = relative(tree, name).replaceAll('\\', '/')
+    const failed = assertionResults.filter((test) => test.status === 'failed')
+    if (status === 'failed' && (message || failed.length === 0)) failures.set(file, message)
+    for (const { title, failureMessages } of failed) failures.set(`${file}: ${title}`, `${failureMessages}`)
+  }
+  return failures
+}
+
+/** Runs Vitest for that path, and expects that exactly the tests of the listed breaks fail. */
+async function expectToPass(tree: string, path: string): Promise<void> {
+  const report = join(tree, 'report.json')
+  await rm(report, { force: true })
+  const options = ['--reporter=dot', '--reporter=json', `--outputFile.json=${report}`]
+  const output = await runVitest(tree, ...options, join(tree, path))
+  const results = JSON.parse(await readFile(report, 'utf8').catch(() => expect.fail(output))) as JsonTestResults
+  const failures = failuresIn(tree, results)
+  const listed = breaks.flatMap(({ samples = [] }) => samples).filter((name) => name.startsWith(path))
+  const unlisted = [...failures].filter(([name]) => !listed.includes(name))
+  expect.soft(Object.fromEntries(unlisted), 'tests that fail, and that breaks.ts lacks').toEqual({})
+  const needless = listed.filter((name) => !failures.has(name))
+  expect.soft(needless, 'tests of breaks.ts that do not fail').toEqual([])
+  // The report lacks the errors that were thrown outside of a test.
+  expect.soft(/Unhandled Errors.*/s.exec(output)?.[0]).toBeUndefined()
+  expect(results.numTotalTests).toBeGreaterThan(0)
+}
+
+describe.runIf(isInHistory(previousRelease))(`the samples of ${previousRelease}`, { timeout }, () => {
+  let folder: string
+  let tree: string
+  beforeAll(async () => {
+    folder = await makeFolder()
+    // Tests of the recipes import files of their own release's starters.
+    tree = await mixTree(previousRelease, ['README.md', 'docs', 'starter', recipes, snippets], folder)
+  }, timeout)
+  afterAll(() => removeFolder(folder), timeout)
+
+  it("compile with today's sources", () => expectToPass(tree, snippets))
+
+  it("run with today's sources", () => expectToPass(tree, recipes))
+})
