@@ -46,9 +46,9 @@ export class TicketError extends ComityError {
  * - `view`: the member's `view`, `mayEdit`, `mayAct` or `isGuestAction` has thrown, or a view cannot be sent. The member's error has the `cause`.
  * - `too-large`: the view or the document is above its limit.
  * - `read-only`: this guest may not edit the document.
- * - `not-allowed`: `mayAct` or `isGuestAction` does not allow the action. Or, without the latter, it looks like that of the option `online`.
+ * - `not-allowed`: `mayAct` or `isGuestAction` does not allow the action.
  * - `rules`: `reduce` has failed on the action, or the room could not store it. The member's error has the `cause`.
- * - `dice`: the game has called `random()` without `dice: 'secret'`.
+ * - `dice`: the game has called `random()` without secret dice. Give it `dice: 'secret-no-reroll'`.
  * - `old-member`: the guest's member runs older rules than the game or this guest, or cannot read the game.
  */
 export type ShareReason =
@@ -66,11 +66,10 @@ const shareRemedies: Readonly<Record<ShareReason, string>> = {
   view: "has a view, a mayEdit, a mayAct or an isGuestAction that failed: mend that function, whose error the member's onError gets",
   'too-large': 'is too large for a guest: a view has at most 1 MiB and a document 32 MiB, so share it in parts',
   'read-only': 'is read-only for this guest, so its edit stays in this page: make the editor read-only',
-  'not-allowed':
-    'does not take this action from this guest: mayAct and isGuestAction have to return true for it. Without isGuestAction it must not look like the action of online',
+  'not-allowed': 'does not take this action from this guest: mayAct and isGuestAction have to return true for it',
   rules:
     "has failed on a guest's action, which changed nothing: the member's onError gets the cause. To refuse an action, throw a plain Error",
-  dice: "calls random(), whose numbers a guest could work out: give replicate() the option dice: 'secret'",
+  dice: "calls random(), whose numbers a guest could work out: give replicate() the option dice: 'secret-no-reroll'. A stored game keeps what it has drawn, so deal hidden cards again",
   'old-member': "waits for a member with the present rules: reload the members' pages",
 }
 

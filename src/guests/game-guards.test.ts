@@ -1,5 +1,5 @@
 /** What keeps a guest out of a game: an action that is not for guests, and a member with older rules. */
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import type { ReplicateOptions } from '../reducer/index.js'
 import { createTable, log } from './test-table.js'
 
@@ -48,16 +48,16 @@ it.each([async () => false, async () => true, () => 'no'])(
   },
 )
 
-it.each([
-  [{}, 1],
-  [{ isGuestAction }, 0],
-  [{ mayAct: undefined }, 0],
-])('warns only if the member has to guess the action of online: %o', async (sharing, warnings) => {
-  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
-  onTestFinished(() => warn.mockRestore())
+it('[U10] guests act in a game with online only with isGuestAction, and watch it without', async () => {
   const rules = rulesWith((users) => ({ type: 'online', users }))
-  await (await createTable(rules, sharing)).dealer('laptop')
-  expect(warn.mock.calls).toEqual(Array(warnings).fill([expect.stringContaining('isGuestAction')]))
+  const { dealer, player } = await createTable(rules, { mayAct: undefined })
+  const { guests, game, invite } = await dealer('laptop')
+  const share = () => guests.shareGame('seats', game, { view: (state) => state, mayAct: () => true })
+  expect(share).toThrow(TypeError)
+  expect(share).toThrow(/^options\.isGuestAction: .*online.*isGuestAction: \(action\) =>/)
+  const ann = await player(await invite('ann'))
+  await expect(ann.act({ type: 'online', users: ['ann'] })).rejects.toMatchObject({ reason: 'not-allowed' })
+  expect(ann.game.current).toEqual([])
 })
 
 it('phones with newer rules than the table wait and say why, and the table hears of it once', async () => {

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { type ReplicateOptions, replicate } from '../reducer/index.js'
 import { inFlightMax } from './limits.js'
-import { looksLikeOnline } from './member/games/online-shape.js'
 import { createTable, log } from './test-table.js'
 
 describe('a guest of a game', () => {
@@ -196,7 +195,7 @@ describe('online', () => {
   }
 
   it('[U10] counts a guest once through a reload and a change of member, beside a member that serves none', async () => {
-    const { dealer, player, join, network, until } = await createTable(lists)
+    const { dealer, player, join, network, until } = await createTable(lists, { isGuestAction: () => false })
     const plain = replicate((await join('plain', { user: 'plain' })).room, 'game', lists)
     const laptop = await dealer('laptop')
     const ann = await player(await laptop.invite('ann'), 'ann')
@@ -215,23 +214,6 @@ describe('online', () => {
       ...['plain,laptop', 'plain,laptop,ann', 'plain,laptop,ann,tablet'],
       ...['plain,ann,tablet', 'plain,tablet', 'plain,tablet,ann'],
     ])
-  })
-
-  it.each<[(users: string[]) => unknown, unknown[], unknown[]]>([
-    [
-      (users) => ({ type: 'online', game: 'cards', users }),
-      [{ type: 'online' }, { type: ['online'] }, { type: 'other', users: [] }],
-      [{ type: 'play', game: 'cards' }, { type: { toString: 1 } }, 'online', null],
-    ],
-    [(payload) => ({ type: 'online', payload }), [{ type: 'online' }], [{ type: 'play', payload: ['8♠'] }]],
-    [(users) => ({ kind: 'here', count: users.length }), [{ kind: 'here' }], [{ kind: 'play' }]],
-    [(online) => ({ online }), [{ online: 1 }], [{ play: 1 }]],
-    [(users) => ['online', users], [['online'], { 0: 'online' }], [['play', ['8♠']]]],
-    [(users) => users, [[], ['x']], ['pass', { type: 'play' }]],
-    [(users) => new Set(users), [new Set()], [['x']]],
-    [(users) => `online ${users}`, ['online ', 'online x'], ['pass', {}]],
-  ])('[U10] is recognised in the shape %s', (online, like, unlike) => {
-    expect([...like, ...unlike].filter((action) => looksLikeOnline(online, action))).toEqual(like)
   })
 })
 
@@ -256,7 +238,7 @@ describe('shareGame', () => {
       [{ reason: 'dice' }],
     ])
     await expect(ann.act(true)).rejects.toMatchObject({ reason: 'dice' })
-    expect(() => laptop.guests.shareGame('again', laptop.game, sharing)).toThrow("dice: 'secret'")
+    expect(() => laptop.guests.shareGame('again', laptop.game, sharing)).toThrow("dice: 'secret-no-reroll'")
   })
 
   it('[U12] spends the dice that a refusal has shown', async () => {

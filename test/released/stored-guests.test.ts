@@ -19,7 +19,7 @@ describe.each(['0.6.0', '0.7.0'])('the guests of release %s', (release) => {
   const facts = JSON.parse(read('facts.json').toString()) as GuestFacts
   const { secret, tickets, browsers } = facts
 
-  async function open(source: string) {
+  async function open(source: string, dice?: string) {
     const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
     onTestFinished(() => server.close())
     const directory = temporaryPath()
@@ -34,7 +34,7 @@ describe.each(['0.6.0', '0.7.0'])('the guests of release %s', (release) => {
       onTestFinished(() => table.leave())
       return table
     }
-    return { room, visit, ...(await serve(room)) }
+    return { room, visit, ...(await serve(room, dice)) }
   }
 
   it('have the same address, and their tickets the same text', async () => {
@@ -75,6 +75,15 @@ describe.each(['0.6.0', '0.7.0'])('the guests of release %s', (release) => {
       await played.dispatch('third')
       expect(played.current).toEqual([...facts.laterRolls, [facts.userOfAnn, 'third', expect.any(Number)]])
       expect(played.dropped).toEqual([])
+      expect(errors).toEqual([])
+    })
+
+    it("get the same dice after the app has changed to 'secret-no-reroll'", async () => {
+      const { game, visit, errors } = await open(source, 'secret-no-reroll')
+      expect(game.confirmed).toEqual(facts.rolls)
+      const played = (await visit(tickets.once, browsers.ann)).game('dice')
+      await played.dispatch('third')
+      expect(played.current).toEqual([...facts.laterRolls, [facts.userOfAnn, 'third', expect.any(Number)]])
       expect(errors).toEqual([])
     })
 

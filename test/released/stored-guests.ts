@@ -43,11 +43,11 @@ export const rules: ReplicateOptions<readonly Roll[], string> = {
 }
 
 /** Shares the game `dice` with all guests. Resolves when it and the tickets have loaded. */
-export async function serve(room: Room) {
+export async function serve(room: Room, dice: string = rules.dice) {
   const errors: unknown[] = []
   const onError = (error: unknown) => errors.push(error)
   const guests = serveGuests(room, { onError })
-  const game = replicate(room, 'dice', { ...rules, onError })
+  const game = replicate(room, 'dice', { ...rules, dice, onError })
   guests.shareGame('dice', game, { view: (rolls) => rolls, mayAct: () => true })
   await Promise.all([game.loaded, guests.tickets.loaded])
   return { guests, game, errors }

@@ -96,8 +96,8 @@ export interface GameOptions<S, A> {
   readonly mayAct?: ((guest: Guest, action: A) => boolean) | undefined
   /**
    * Says which actions are for guests at all. Only `true` lets one go on to `mayAct`, so return `false` for those of
-   * the option `online` and of the table. The action may be any data. Default: the member guesses the shape of the
-   * action of `online`, which can let a forged one through or refuse a proper move.
+   * the option `online` and of the table. The action may be any data. Required beside `mayAct` if the game has
+   * `online`. Default for other games: each action goes on to `mayAct`.
    */
   readonly isGuestAction?: ((action: A) => boolean) | undefined
 }
@@ -133,8 +133,9 @@ export interface Guests extends Disposable {
    * `reduce` judges a guest's action under that guest's `user`, with the field `guest` in its context. The message
    * of a plain `Error` that it throws reaches that guest.
    *
-   * Throws as `share` does, and `RoomLeftError` for a closed game. A game that has called `random()` without
-   * `dice: 'secret'` is not shown: that `ShareError` is thrown, or goes to `onError` if it is found later.
+   * Throws as `share` does, `RoomLeftError` for a closed game, and `TypeError` if a game with `online` has `mayAct`
+   * but no `isGuestAction`. Give a game that calls `random()` the option `dice: 'secret-no-reroll'`. Without secret
+   * dice it is not shown: that `ShareError` is thrown, or goes to `onError` if it is found later.
    */
   shareGame<S, A>(name: string, game: Replicated<S, A>, options: GameOptions<S, A>): Subscription
   /**

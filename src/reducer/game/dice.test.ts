@@ -100,6 +100,24 @@ describe('a refusal after a draw', () => {
     expect([...ben.errors, ...plain.errors]).toEqual([])
   })
 
+  it("[U12] a stored game with 'secret' rolls the same dice after a change to 'secret-no-reroll'", async () => {
+    const table = new Table()
+    const [before, ben] = await table.seat(['ann', 'ben', 'cy'], { ...peeking, dice: 'secret' })
+    await table.play(before, [true])
+    await peek(table, before)
+    await table.network.settle()
+    table.network.partition(['ann'], ['ben', 'cy'])
+    before.game.dispatch(true).catch(() => {})
+    const shown = before.game.current
+    before.page.crash()
+    table.network.heal()
+    const ann = await table.open('ann', noReroll)
+    await table.meet()
+    expect([ann.game.confirmed, ben.game.confirmed, shown.length]).toEqual([shown, shown, 2])
+    expect(await peek(table, ann)).toBe(await peek(table, ann))
+    expect([...ann.errors, ...ben.errors]).toEqual([])
+  })
+
   it('gives other dice again after a version without that option', async () => {
     const table = new Table()
     await table.play(await table.open('ann', noReroll), [true])

@@ -2,7 +2,7 @@
 import { type ComityError, LimitExceededError } from '../../client/errors.js'
 import { type Action, contentOf, encodeContent, isOfGuest, type Played, reachesReduce } from './action.js'
 import { freeze, isMutation } from './data.js'
-import { numbersOf, secretOf } from './dice.js'
+import { isSecret, numbersOf, secretOf } from './dice.js'
 import { ActionRefusedError, GameError, ReducerError } from './errors.js'
 import { nameOf } from './hash.js'
 import { advance, diceOf, firstPoint, isSuperseded, type Point } from './point.js'
@@ -40,11 +40,12 @@ export interface Rules<S, A> {
    */
   readonly version?: number
   /**
-   * With `'secret'`, no number of `random()` can be worked out from the others. A game that draws needs this to be
-   * shared with guests. A stored game keeps its past dice, and pages of Comity 0.5.0 can then no longer read it.
+   * With `'secret-no-reroll'`, no number of `random()` can be worked out from the others, and a refused action spends
+   * no dice, so its user gets no others by trying again. Give it to a game that draws and is shared with guests.
    *
-   * With `'secret-no-reroll'` a refused action also spends no dice, so its user gets no others by trying again.
-   * Pages of Comity 0.6.0 cannot read such a game.
+   * With `'secret'` the numbers are as secret, but a user's next try after a refusal has other dice.
+   *
+   * A stored game keeps its past dice. A change between these two values also keeps its next ones.
    *
    * Another text that begins with `secret` is a `TypeError`. Any other value is the app's own, and is ignored.
    */
@@ -112,9 +113,10 @@ export class Engine<S, A> {
     return this.hasSecretDice || this.hasGuests ? 3 : 2
   }
 
-  /** False if a game with this seed needs a new one before this page acts in it. */
-  takesSeed(seed: string): boolean {
-    return seed !== '' && formatOf(seed) >= this.format
+  /** The seed under which this page acts in a game with `seed`. A secret one is kept, so that the next dice stay the same. */
+  seedFor(seed: string, fresh: () => string): string {
+    if (seed !== '' && formatOf(seed) >= this.format) return seed
+    return isSecret(seed) ? this.marked(seed) : fresh()
   }
 
   /** `random` returns 64 random bits as text. */

@@ -10,8 +10,6 @@ export interface GuestPort<S, A> {
   /** The page's peer in the game's room. */
   readonly peer: object
   readonly engine: Engine<S, A>
-  /** The option `online`. */
-  readonly online: ((users: string[]) => A) | undefined
   /** Aborts when the game is closed. */
   readonly signal: AbortSignal
   /** The game in the store. Null before the load, during a fault, and while a merge or a migration is due. */

@@ -30,7 +30,8 @@ export class Predictor<S, A> {
       const age = Math.max(0, wall - (one.savedAt ?? wall))
       one.action = { ...one.action, time: Math.max(0, Math.floor(clock.now() - age)) }
     }
-    const point = engine.takesSeed(before.seed) ? before : { ...before, seed: saved.seed() }
+    const seed = engine.seedFor(before.seed, () => saved.seed())
+    const point = seed === before.seed ? before : { ...before, seed }
     // A merge that is not stored yet may have the action already.
     one.predicted =
       follower.view.game.authors.has(one.action) || one.action.version < engine.version

@@ -151,7 +151,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     const { context, follower, dispatcher, predictor, audiences } = this.#player
     const { store, peer, engine, stop } = context
     return {
-      ...{ peer, engine, online: engine.online, signal: stop.signal },
+      ...{ peer, engine, signal: stop.signal },
       stored: () => follower.stored,
       hasFault: () => follower.view.fault !== null,
       review: () => follower.review(),

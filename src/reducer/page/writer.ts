@@ -281,7 +281,7 @@ export class Writer<S, A> {
   /** A copy that has a seed and an id. */
   #seeded(given: Game<S>): Game<S> {
     const game = given.clone()
-    if (!this.#port.engine.takesSeed(game.point.seed)) game.point = { ...game.point, seed: this.#port.seed() }
+    game.point = { ...game.point, seed: this.#port.engine.seedFor(game.point.seed, this.#port.seed) }
     if (game.ids.length === 0) game.ids = [gameIdOf(game.point.seed)]
     return game
   }

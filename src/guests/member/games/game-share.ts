@@ -79,10 +79,6 @@ export class GameShare<S, A> implements Share {
       changed: () => this.#look(),
     })
     port.signal.addEventListener('abort', share.end)
-    if (port.online && options.mayAct && !options.isGuestAction)
-      console.warn(
-        `comity: a guest of ${JSON.stringify(share.name)} may be able to send the action of online: give shareGame() the option isGuestAction`,
-      )
   }
 
   get isStale(): boolean {
