@@ -211,13 +211,11 @@ describe('join() with a secret', () => {
     expect([room.name, room.settings.hasSecret]).toEqual(['minutes', true])
   })
 
-  it('[K4] an undefined secret joins the open room, and warns once', async () => {
-    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
-    const lost = { ...options, secret: undefined as unknown as string }
-    const rooms = [await join('lost', lost), await join('lost', lost)]
-    expect(rooms.map(({ settings }) => settings.hasSecret)).toEqual([false, false])
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('options.secret is undefined')]])
-    warn.mockRestore()
+  it('[K4] refuses an undefined secret, and opens no room', async () => {
+    await expect(join('lost', { ...options, secret: undefined as unknown as string })).rejects.toThrow(
+      new TypeError('options.secret: expected the text that createSecret made, got undefined'),
+    )
+    expect(ports).toEqual([])
   })
 
   it('[K4] refuses the open room of that name while the page joins or holds the private one', async () => {

@@ -117,8 +117,7 @@ describe('[X1][X3] histories that have parted', () => {
 
 it('[X7] a longer history that was cut off from the box ends for the saved one, and lists its own write', async () => {
   const storage = new TestStorage()
-  // The old date: a page with a witness goes on by itself, before Bob can call `recover()`.
-  const { enter, network, done } = await planTrip(storage, {}, { defaults: '2027-01' })
+  const { enter, network, done, until } = await planTrip(storage)
   let isCut = false
   const ofBob = Object.assign(new TestStorage(), { copies: storage.copies })
   ofBob.before = () => isCut && Promise.reject(new Error('down'))
@@ -129,7 +128,7 @@ it('[X7] a longer history that was cut off from the box ends for the saved one, 
   network.partition(['bob'])
   await ann.set('day', 'Tuesday')
   await network.settle()
-  await done(bob.room.recover({ acceptDataLoss: true }))
+  await until(() => bob.room.status === 'ready')
   for (let i = 0; i < 10; i++) await bob.set('day', 'Friday')
   await done(bob.room.unmerged.loaded)
   const listed = () => bob.room.unmerged.current.map(({ value }) => value)

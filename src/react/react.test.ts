@@ -175,9 +175,8 @@ describe('RoomProvider', () => {
     await render(named('r', status, { signal: AbortSignal.abort(new Error('its own')) })).until('Error: its own')
   })
 
-  it('passes on a secret that the app left undefined, so that join warns', async () => {
-    await render(named('r', status, { secret: undefined } as never)).until('ready')
-    expect(complaints.splice(0)).toEqual([expect.stringMatching(/secret is undefined/)])
+  it('passes on a secret that the app left undefined, so that join refuses it', async () => {
+    await render(named('r', status, { secret: undefined } as never)).until(/^TypeError: options.secret/)
   })
 
   it('does not leave a room that it was given', async () => {

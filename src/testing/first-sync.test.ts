@@ -1,9 +1,7 @@
-/** `until: 'synced'`: a newcomer waits for the room's variables, and no other browser does. */
+/** A newcomer waits for the room's variables, and no other browser does. */
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { JoinOptions, Room } from '../index.js'
 import { Table } from '../reducer/test-pages.js'
-
-const until = 'synced'
 
 async function filledRoom() {
   const table = new Table()
@@ -13,7 +11,7 @@ async function filledRoom() {
     return { page, room }
   }
   const ann = await open('ann')
-  await table.run(ann.room.variable('names', { until }).loaded)
+  await table.run(ann.room.variable('names').loaded)
   await table.run(Promise.all([ann.room.variable('names').set(['Ann']), ann.room.variable('item/a').set(1)]))
   return { table, network: table.network, open, ann }
 }
@@ -22,9 +20,9 @@ it("a newcomer's first values are those of the room", async () => {
   const { network, open } = await filledRoom()
   const { room } = await open('ben')
   const seen: unknown[] = []
-  room.variable('names', { initial: [], until }).subscribe((names) => seen.push(names))
-  room.variables('item/', { until }).subscribe(({ size }) => seen.push(size))
-  room.variable('unset', { initial: 'none', until }).subscribe((value) => seen.push(value))
+  room.variable('names', { initial: [] }).subscribe((names) => seen.push(names))
+  room.variables('item/').subscribe(({ size }) => seen.push(size))
+  room.variable('unset', { initial: 'none' }).subscribe((value) => seen.push(value))
   await network.settle()
   expect(seen).toEqual([['Ann'], 1, 'none'])
 })
@@ -33,17 +31,14 @@ it('an invited browser waits for a member, also after a reload with an item of i
   const { table, network, open, ann } = await filledRoom()
   ann.page.close()
   const first = await open('ben', { create: false })
-  await table.run(first.room.variable('item/b', { until }).set(2))
+  await table.run(first.room.variable('item/b').set(2))
   first.page.close()
   const { room } = await open('ben', { create: false })
-  const [names, items] = [room.variable('names', { until }), room.variables('item/', { until })]
+  const [names, items] = [room.variable('names'), room.variables('item/')]
   await network.advance(30_000)
-  expect([names, items, items.get('b'), room.variable('names')].map((one) => one.isLoaded)).toEqual([
-    false,
-    false,
-    true,
-    true,
-  ])
+  expect([names, items, items.get('b'), room.variable('names', { until: 'local' })].map((one) => one.isLoaded)).toEqual(
+    [false, false, true, true],
+  )
   await table.run(items.get('b').delete())
   await open('ann')
   await table.run(items.loaded)
@@ -58,8 +53,8 @@ it('each tab of a returning browser loads offline, as soon as its disk is read',
   first.page.close()
   for (const _tab of [1, 2]) {
     const { room } = await open('ben', { create: false })
-    const [items, unset] = [room.variables('item/', { until }), room.variable('unset', { until })]
-    await table.run(room.variables('').loaded)
+    const [items, unset] = [room.variables('item/'), room.variable('unset')]
+    await table.run(room.variables('', { until: 'local' }).loaded)
     expect([items.isLoaded, items.current.size, unset.isLoaded]).toEqual([true, 1, true])
   }
 })
@@ -71,7 +66,7 @@ it('refuses an unknown choice', async () => {
   )
 })
 
-it("names the option once if an early set has met the room's value, and not for a later conflict", async () => {
+it("warns once if an early set has met the room's value, and not for a later conflict", async () => {
   const warn = vi.fn()
   vi.stubGlobal('console', { ...console, warn })
   onTestFinished(() => void vi.unstubAllGlobals())
@@ -83,5 +78,5 @@ it("names the option once if an early set has met the room's value, and not for 
   expect(warn).not.toHaveBeenCalled()
   for (const user of ['cy', 'dan']) void (await open(user)).room.variable('names').set([user])
   await network.settle()
-  expect(warn.mock.calls).toEqual([[expect.stringContaining("Pass until: 'synced'")]])
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('Wait until it has loaded')]])
 })

@@ -1,14 +1,16 @@
 import { describe, expect, it, vi } from 'vitest'
 import { Doc } from 'yjs'
 import { serveGuests } from '../guests/index.js'
-import type { Room } from '../index.js'
+import type { JoinOptions, Room } from '../index.js'
 import { planTrip } from '../mailbox/test-trip.js'
 import { ComityProvider } from '../yjs/index.js'
 import { createNetwork } from './index.js'
 
-/** Takes the old date, for the timing of a room without a witness. */
-async function trip() {
-  const planned = await planTrip('/signal', {}, { defaults: '2027-01' })
+/** In such a room, pages and server learn of a lost line at once. */
+const withoutMailbox = { defaults: '2027-02', mailbox: undefined } as const
+
+async function trip(options: JoinOptions = {}) {
+  const planned = await planTrip('/signal', {}, options)
   const { doubles } = planned
   /** What signaling tells the open page of that browser. */
   const signalingOf = (browser: string) => {
@@ -21,7 +23,7 @@ async function trip() {
 
 describe('goOffline', () => {
   it('cuts a browser off from the others and from signaling, until goOnline', async () => {
-    const { network, enter, signalingOf, until } = await trip()
+    const { network, enter, signalingOf, until } = await trip(withoutMailbox)
     const [ann, , cy] = [await enter('ann'), await enter('ben'), await enter('cy')]
     await network.settle()
     network.goOffline('cy')
@@ -74,7 +76,7 @@ describe('stopServer', () => {
     await ann.set('city', 'Porto')
     await ann.saved()
     network.stopServer()
-    const cy = await open('cy')
+    const cy = await open('cy', { create: false })
     await ben.set('day', 'Monday')
     await network.settle()
     expect([heardBy(ann.room), ben.status.current.state, cy.room.status]).toEqual([2, 'unreachable', 'joining'])
@@ -87,7 +89,7 @@ describe('stopServer', () => {
     ['stopped', true],
     ['behind-dead-proxy', false],
   ] as const)('[X2] a server that was %s tells whether its list may lack a page', async (state, isUnsure) => {
-    const { network, doubles, enter, open, signalingOf, until } = await trip()
+    const { network, doubles, enter, open, signalingOf, until } = await trip(withoutMailbox)
     await enter('ann')
     doubles.internet.setServer(state)
     network.goOffline('ann')

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest'
-import { mailbox } from '../mailbox/index.js'
 import { planTrip } from '../mailbox/test-trip.js'
 import { doublesOf } from './doubles.js'
 
@@ -17,19 +16,11 @@ it('a barrier passes for both of two players, although one is offline for 4 s wh
   expect(await done(results)).toMatchObject([{ value: { phase: 1 } }, { value: { phase: 1 } }])
 })
 
-it.each([
-  ['2027-02', undefined, true],
-  ['2027-02', false, false],
-  ['2027-01', undefined, false],
-  ['2027-01', true, true],
-] as const)(
-  'with %s and `witness: %s`, the server still lists a browser that has just gone offline: %s',
-  async (defaults, witness, isListed) => {
-    const { network, enter } = await planTrip('/signal', {}, { defaults, mailbox: mailbox('/signal', { witness }) })
-    await enter('ann')
-    await network.page('ann').join('a room without a mailbox')
-    network.goOffline('ann')
-    const listed = [...doublesOf(network).internet.seats].map(({ socket }) => socket.room)
-    expect(listed).toMatchObject(isListed ? [{ name: 'trip' }] : [])
-  },
-)
+it('the server still lists a browser with a mailbox that has just gone offline', async () => {
+  const { network, enter } = await planTrip()
+  await enter('ann')
+  await network.page('ann').join('a room without a mailbox')
+  network.goOffline('ann')
+  const listed = [...doublesOf(network).internet.seats].map(({ socket }) => socket.room)
+  expect(listed).toMatchObject([{ name: 'trip' }])
+})

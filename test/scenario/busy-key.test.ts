@@ -1,5 +1,5 @@
 /** A page's waiting updates of one key share a turn, or with `batch` one write. */
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { OutcomeUnknownError, type Room, UpdateRefusedError } from '../../src/index.js'
 import { everyNth } from '../thorough.js'
 import { audienceOf, mean, roundTrip } from './clicks.js'
@@ -18,9 +18,6 @@ it.each(
     3,
   ),
 )('%i people who click wait under %i virtual ms, and under %i with batch', async (people, ...aims) => {
-  const warn = vi.fn()
-  vi.stubGlobal('console', { ...console, warn })
-  onTestFinished(() => void vi.unstubAllGlobals())
   const { clicks } = await audienceOf(people)
   for (const [i, aim] of aims.entries()) {
     const results: number[][] = Array.from({ length: people }, () => [])
@@ -32,7 +29,6 @@ it.each(
     expect(new Set(results.flat()).size).toBe(10 * people)
     for (const own of results) expect(own).toEqual([...own].sort((a, b) => a - b))
   }
-  expect(warn.mock.calls).toEqual(people === 5 ? [[expect.stringContaining('Pass { batch: true }')]] : [])
 })
 
 it("the wait for a booking's move does not grow with each click", async () => {
@@ -71,7 +67,7 @@ describe('batch', () => {
   it('joins only neighbours with equal options, and a watch sees the last value of each write', async () => {
     const { story, near, far } = await nearAndFar()
     const watch = near.watch<number>('k')
-    const options = [{ batch }, { batch }, {}, {}, { batch }, { batch, ephemeral: true }, { batch, ephemeral: true }]
+    const options = [{}, {}, { batch: false }, { batch: false }, {}, { ephemeral: true }, { ephemeral: true }]
     const all = await story.settle(Promise.all(options.map((one) => far.update<number>('k', increment, one))))
     const revisions = [...new Set(all.map(({ revision }) => revision))]
     expect(all.map(({ value }) => value)).toEqual([1, 2, 3, 4, 5, 6, 7])

@@ -52,8 +52,7 @@ npm run soak -- --nights --mailbox --box changes   the same, and also their smal
 npm run soak -- --nights --turns --seeds 100     pages have a mailbox, come in turn, and leave once their work is saved
 npm run soak -- --days --seeds 200   days of people with phones and a mailbox, on one core; also with --seed, --from, --minutes
 npm run soak -- --days --party 5     with so many people, from 2 to 5
-npm run soak -- --days --defaults DATE --box NAME,NAME   with that date, and these options of the mailbox switched on
-npm run soak -- --days --drafts      a write that is lost after 'local' fails too, and so does a listed own key
+npm run soak -- --days --box changes also their small rooms send changes
 npm run soak -- --days --no-gaps     without short gaps, blocked pages and slow uploads
 npm run soak -- --days --stories 50  tells so many stories for each broken rule. Default: 1
 npm run soak -- --sweeps             the unit tests that CI runs in part, with all their seeds, instants and sizes
@@ -77,9 +76,7 @@ const { values } = readOptions({
     sweeps: { type: 'boolean', default: false },
     only: { type: 'string', default: '' },
     party: { type: 'string' },
-    defaults: { type: 'string' },
     box: { type: 'string' },
-    drafts: { type: 'boolean', default: false },
     'no-gaps': { type: 'boolean', default: false },
     stories: { type: 'string', default: '1' },
     'all-primitives': { type: 'boolean', default: false },
@@ -147,10 +144,8 @@ else await soak()
 
 function days(): Promise<boolean> {
   const options: DayOptions = {
-    defaults: values.defaults,
     box: values.box === undefined ? undefined : Object.fromEntries(values.box.split(',').map((name) => [name, true])),
     party: values.party === undefined ? undefined : Number(values.party),
-    drafts: values.drafts,
     gaps: !values['no-gaps'],
   }
   if (values.seed !== undefined) return soakOneDay(values.seed, options, values.trace)

@@ -43,14 +43,15 @@ describe('[X3] a player returns after her partner has moved', () => {
 })
 
 describe('[X7] a saved ticket is not given out again', () => {
-  // With the old date her stale tab has no draft, but a history that can decide.
-  const tabs = (['2027-01', '2027-02'] as const).flatMap((date) => steps(12, 4).map((ms) => [date, ms] as const))
-  it.each(everyNth(tabs, 7, 2))('%s: she opens a tab, and her stale tab ends %i ms later', async (defaults, ms) => {
-    const { visit, enter, open, done, network } = await planTrip('/signal', {}, { defaults })
+  // After `recover()` her stale tab has a history that can decide.
+  const tabs = (['deciding', 'draft'] as const).flatMap((kind) => steps(12, 4).map((ms) => [kind, ms] as const))
+  it.each(everyNth(tabs, 7, 2))('%s: she opens a tab, and her stale tab ends %i ms later', async (kind, ms) => {
+    const { visit, enter, open, done, network } = await planTrip()
     const doubles = doublesOf(network)
     await visit('ann', ({ room }) => done(room.counter('tickets').add(1)))
     network.goOffline('ann')
     const stale = await enter('ann')
+    if (kind === 'deciding') await done(stale.room.recover({ acceptDataLoss: true }))
     const ben = await enter('ben')
     await done(ben.room.counter('tickets').add(1))
     await ben.saved()

@@ -215,9 +215,10 @@ describe('[X8] a stored move that no open game sends', () => {
 describe('[X8] the pending copy of a game', () => {
   it('is saved, since another browser merges it from the box', async () => {
     const { enter, network, reach, done, until, logOut, close } = await plan()
-    // Takes the old date, since a page with a witness decides no move offline.
     async function play(name: string, move: string, state: string) {
-      const person = await enter(name, { defaults: '2027-01' })
+      const person = await enter(name)
+      // An offline page decides a move only after the app has asked for that.
+      if (state === 'local') await done(person.room.recover({ acceptDataLoss: true }))
       await done(replicate(person.room, 'chess', rules).dispatch(move))
       await reach(person, state)
       await person.crash()

@@ -4,9 +4,9 @@ import { ComityProvider } from '../../yjs/index.js'
 import { planTrip, TestStorage } from '../test-trip.js'
 import { Pace } from './pace.js'
 
-async function together(leader = {}, usual = {}) {
+async function together(leader = {}) {
   const storage = new TestStorage()
-  const trip = await planTrip(storage, {}, usual)
+  const trip = await planTrip(storage)
   const [ann, ben, cat] = [await trip.enter('ann', leader), await trip.enter('ben'), await trip.enter('cat')]
   await trip.network.settle()
   expect(ann.room.leader).toBe(ann.room.peerId)
@@ -109,15 +109,6 @@ describe('[X4] pages that are online together', () => {
     storage.before = () => {}
     await ben.saved()
     expect(await (await nextDay()).store()).toEqual({ city: 'Porto', day: 'Monday' })
-  })
-
-  it('a split gives a lock no second holder, although both sides reach the box', async () => {
-    // The old date: no probe crosses a partition, so with a witness each side goes on.
-    const { ann, cat, network } = await together({}, { defaults: '2027-01' })
-    network.partition(['cat'])
-    await ann.set('city', 'Porto')
-    await network.advance(30_000)
-    expect(cat.room.status).toBe('no-quorum')
   })
 
   it('an idle room makes no request, and a typist causes a copy every two seconds', async () => {

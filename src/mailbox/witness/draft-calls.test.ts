@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import type { JoinOptions } from '../../client/options.js'
 import type { Waiting } from '../../client/page/waiting/waiting.js'
 import { editKey } from '../../client/store/edit.js'
 import { observeSaving } from '../index.js'
@@ -125,9 +124,9 @@ describe('[X10] a box that fails keeps no write from the disk', () => {
   const fail = () => Promise.reject(new Error('HTTP 503'))
 
   /** Ben has saved a seat since Ann's last visit. Then the box fails, and Ann returns. */
-  async function failing(before: () => unknown, options: JoinOptions = {}) {
+  async function failing(before: () => unknown) {
     const storage = new TestStorage()
-    const trip = await planTrip(storage, {}, options)
+    const trip = await planTrip(storage)
     await trip.visit('ann', ({ set }) => set('city', 'Porto'))
     await trip.visit('ben', ({ set }) => set('seat', 'Ben'))
     storage.before = before
@@ -176,8 +175,8 @@ describe('[X10] a box that fails keeps no write from the disk', () => {
     expect(await ann.store()).toEqual({ city: 'Porto', seat: 'Ben', note: typed - 1 })
   })
 
-  it.each([0, 4_000])("with '2027-01', a leave() after %i ms keeps the write, and ends soon", async (ms) => {
-    const { ann, network, until, visit, mend } = await failing(fail, { defaults: '2027-01' })
+  it.each([0, 4_000])('a leave() after %i ms keeps the write, and ends soon', async (ms) => {
+    const { ann, network, until, visit, mend } = await failing(fail)
     await network.advance(ms)
     let hasLeft = false
     void Promise.all([ann.room.store.set('note', 'hers'), ann.room.leave()]).then(() => {

@@ -7,14 +7,11 @@ import { describe, type Work } from './work.js'
 export class Comparisons {
   failures = 0
   readonly #judge: Pick<Judge, 'convict' | 'works'>
-  readonly #isPromised: boolean
   /** The comparisons whose write a page has been told of. */
   readonly #told = new Set<Work>()
 
-  /** `isPromised`: the pages have a witness. Without one, a revision means nothing after a merge. */
-  constructor(judge: Pick<Judge, 'convict' | 'works'>, isPromised: boolean) {
+  constructor(judge: Pick<Judge, 'convict' | 'works'>) {
     this.#judge = judge
-    this.#isPromised = isPromised
   }
 
   /**
@@ -25,7 +22,7 @@ export class Comparisons {
     const work = this.#judge.works.find(({ id, kind }) => kind === 'swap' && id === value)
     if (!work || this.#told.has(work)) return
     this.#told.add(work)
-    if (!this.#isPromised || work.expected === previous) return
+    if (work.expected === previous) return
     const sentence = `${describe(work)} has replaced ${previous}, although its revision stood for ${work.expected}`
     this.#judge.convict('miscompared', sentence, work)
   }
@@ -33,7 +30,7 @@ export class Comparisons {
   /** The comparison has failed, and its page has then read `found`. */
   failed(work: Work, found: Value | undefined): void {
     this.failures += 1
-    if (!this.#isPromised || work.expected !== found) return
+    if (work.expected !== found) return
     this.#judge.convict('miscompared', `${describe(work)} has failed, although the key still has ${found}`, work)
   }
 }

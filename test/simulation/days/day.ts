@@ -1,5 +1,5 @@
 /** One day of people with phones, in a room with a mailbox. Its seed decides everything. */
-import { createSecret, type JoinOptions, type Room } from '../../../src/index.js'
+import { createSecret, type Room } from '../../../src/index.js'
 import { type Mailbox, mailbox } from '../../../src/mailbox/index.js'
 import { seedRandomness } from '../../../src/simulation/doubles/seeded-crypto.js'
 import { useSmallLayers } from '../../../src/simulation/doubles/small-layers.js'
@@ -12,14 +12,10 @@ import { Scenes } from './scenes.js'
 import { Town } from './town.js'
 
 export interface DayOptions {
-  /** The option of `join`. Default: `'2027-01'`. */
-  readonly defaults?: string | undefined
   /** The second argument of `mailbox`. With `changes`, also a small room has them. */
   readonly box?: Readonly<Record<string, unknown>> | undefined
   /** The number of people, from 2 to 5. Default: the seed chooses 2 or 3. */
   readonly party?: number | undefined
-  /** As in `JudgeOptions`. */
-  readonly drafts?: boolean | undefined
   /** False: no short gaps, blocked pages or slow uploads, and no scenes around them. Default: true. */
   readonly gaps?: boolean | undefined
   /** Gets each event. */
@@ -51,7 +47,7 @@ const newcomer = 'Zoe'
 /** Only one day may run at a time, since it replaces the sources of random numbers. Throws `RangeError` for a wrong party. */
 export async function runDay(seed: number | string, options: DayOptions = {}): Promise<DayResult> {
   const world = new World(`day ${seed}`, new Trace(options.print))
-  const { defaults = '2027-01', box, drafts = false, party = world.prng.fork('party').pick([2, 3, 3]) } = options
+  const { box, party = world.prng.fork('party').pick([2, 3, 3]) } = options
   if (!Number.isInteger(party) || party < 2 || party > names.length)
     throw new RangeError(`party: expected 2 to ${names.length} people, got ${party}`)
   const restore = seedRandomness(world.prng.fork('crypto'))
@@ -61,9 +57,7 @@ export async function runDay(seed: number | string, options: DayOptions = {}): P
     const open: (where: string, options?: never) => Mailbox = mailbox
     const town = new Town(world, {
       names: [...names.slice(0, party), newcomer],
-      drafts,
       joinOptions: () => ({
-        defaults: defaults as JoinOptions['defaults'],
         secret,
         signaling: '/signal',
         mailbox: open('/signal', box as never),
@@ -82,13 +76,11 @@ export async function runDay(seed: number | string, options: DayOptions = {}): P
 }
 
 /** The flags of `npm run soak` for these options. */
-export function flagsOf({ defaults, box, party, drafts, gaps }: DayOptions): string[] {
+export function flagsOf({ box, party, gaps }: DayOptions): string[] {
   return [
     '--days',
-    ...(defaults ? ['--defaults', defaults] : []),
     ...(box ? ['--box', Object.keys(box).join()] : []),
     ...(party ? ['--party', String(party)] : []),
-    ...(drafts ? ['--drafts'] : []),
     ...(gaps === false ? ['--no-gaps'] : []),
   ]
 }

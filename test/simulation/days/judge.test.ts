@@ -6,9 +6,9 @@ import type { Saving } from './saving.js'
 import type { Kind, Screen, Work } from './work.js'
 
 /** A judge that is given forged screens. */
-function court(drafts = false) {
+function court() {
   let now = 0
-  const judge = new Judge({ now: () => now, tell: () => {}, drafts })
+  const judge = new Judge({ now: () => now, tell: () => {} })
   const open = (browser: string): Witness => {
     now += 1
     return judge.opened(browser, browser)
@@ -70,7 +70,7 @@ describe('[X7] the judge', () => {
     ['lacks it', () => storeOf(), ['lost-rejected']],
     ['shows it', storeOf, []],
   ] as const)('judges a page that says `saved` after a write has rejected, and %s', (_, screenOf, expected) => {
-    const { judge, show, rules, ann } = court(true)
+    const { judge, show, rules, ann } = court()
     const note: Work = { id: 'Ann1', kind: 'note', browser: 'Ann', begunAt: 1, key: 'note/1' }
     judge.works.push(note)
     judge.typed(ann, note)
@@ -107,7 +107,7 @@ describe('[X7] the judge', () => {
     [true, []],
     [false, ['lost-local']],
   ])('[X10] lets her later title stand for a local one, if a merge has listed that (%s)', (isListed, expected) => {
-    const { open, show, call, rules, ann } = court(true)
+    const { open, show, call, rules, ann } = court()
     const his = call(open('Ben'), 'shared', 'title')
     show(ann, 'local', storeOf(call(ann, 'shared', 'title')))
     const later = call(ann, 'shared', 'title')
@@ -115,17 +115,14 @@ describe('[X7] the judge', () => {
     expect(rules()).toEqual(expected)
   })
 
-  it.each([
-    [true, ['lost-local', 'own-key-listed']],
-    [false, []],
-  ])('[X10] holds `local` and own keys against a browser only with drafts (%s)', (drafts, expected) => {
-    const { open, show, call, rules, ann } = court(drafts)
+  it('[X10] holds `local` and own keys against a browser', () => {
+    const { open, show, call, rules, ann } = court()
     const own = call(ann, 'own', 'own/Ann')
     show(ann, 'local', storeOf(own))
     const next = open('Ann')
     show(next, 'local', storeOf())
     show(next, 'local', listOf(own))
-    expect(rules()).toEqual(expected)
+    expect(rules()).toEqual(['lost-local', 'own-key-listed'])
   })
 
   it.each([
@@ -250,7 +247,7 @@ describe('[X10] the judge of comparisons', () => {
     ['fails at', 'his', []],
     ['fails at', 'hers', ['miscompared']],
   ])('judges one with the revision of her value that %s %s', (outcome, value, expected) => {
-    const { judge, call, rules, ann } = court(true)
+    const { judge, call, rules, ann } = court()
     const work = Object.assign(call(ann, 'swap', 'title'), { expected: 'hers' })
     if (outcome === 'replaces') judge.comparisons.replaced(value, work.id)
     else judge.comparisons.failed(work, value)
@@ -285,7 +282,7 @@ describe('[X10] the judge of a tab that ends', () => {
     ['shows', 1_000, []],
     ['lists', 1_000, []],
   ])('judges a next page that %s a write of %i ms before', (what, ms, expected) => {
-    const { judge, open, show, rules, wait, ann } = court(true)
+    const { judge, open, show, rules, wait, ann } = court()
     const work: Work = { id: 'Ann0', kind: 'note', browser: 'Ann', begunAt: 1, key: 'note' }
     judge.works.push(work)
     judge.typed(ann, work)
@@ -304,7 +301,7 @@ describe('[X8] the judge of a page that stays local', () => {
     [true, ['never-saved']],
     [false, []],
   ])('asks whether she has answered each conflict (%s)', (isFree, expected) => {
-    const { judge, rules, wait, ann } = court(true)
+    const { judge, rules, wait, ann } = court()
     judge.awaitsSaved(ann, 'local', isFree)
     wait(60_000)
     judge.awaitsSaved(ann, 'local', isFree)

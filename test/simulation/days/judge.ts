@@ -74,8 +74,6 @@ export class Witness {
 export interface JudgeOptions {
   now(): number
   tell(line: string, work?: Work): void
-  /** Also convicts for a write that is lost after `local` or after its call has rejected, for a person's own key that is listed, for a wrong comparison, and for a win of what was saved while its call waited (X10). */
-  readonly drafts: boolean
 }
 
 /** A view may follow the page's state by this long, ms. A game that was played apart is merged by a few more writes. */
@@ -104,7 +102,7 @@ export class Judge {
 
   constructor(options: JudgeOptions) {
     this.#options = options
-    this.comparisons = new Comparisons(this, options.drafts)
+    this.comparisons = new Comparisons(this)
     this.leases = new Leases(this, options.now)
   }
 
@@ -127,7 +125,7 @@ export class Judge {
 
   /** The call of a typed write has rejected. Its person has still typed it, so a later `saved` speaks of it too. */
   rejected(work: Work): void {
-    if (!this.#options.drafts || work.typedAt === undefined) return
+    if (work.typedAt === undefined) return
     work.hasRejected = true
     work.localAt ??= this.#options.now()
   }
@@ -146,7 +144,7 @@ export class Judge {
 
   /** The page is closed or killed. Its writes up to that time count as `local`, also if the page has said `saving`. */
   ended(page: Witness, storedUpTo: number): void {
-    for (const [work, maker] of this.#options.drafts ? this.#unsaved : []) {
+    for (const [work, maker] of this.#unsaved) {
       const madeAt = work.typedAt ?? work.doneAt ?? Number.POSITIVE_INFINITY
       const isPlain = writes.some((kind) => kind === work.kind)
       if (maker !== page || !isPlain || madeAt > storedUpTo || work.localAt !== undefined) continue
@@ -171,7 +169,7 @@ export class Judge {
     if (work.savedAt === undefined) this.#unsaved.set(work, page)
     if (!isWin(work)) return
     const rivals = this.#rivalsOf(work)
-    const meanwhile = this.#options.drafts ? this.#savedBefore({ ...work, begunAt: work.doneAt - lag.view }) : []
+    const meanwhile = this.#savedBefore({ ...work, begunAt: work.doneAt - lag.view })
     const beaten =
       this.#savedBefore(work).find((one) => rivals.includes(one) || isBelow(work, one)) ??
       meanwhile.find((one) => rivals.includes(one))
@@ -219,7 +217,7 @@ export class Judge {
       // A refused write is listed just before its call rejects.
       const mayBeRefused = work.isRefused || (work.typedAt !== undefined && this.#unsaved.get(work) === page)
       if (work.savedAt !== undefined) this.convict('listed', `${page.name} lists the saved ${describe(work)}`, work)
-      else if (work.kind === 'own' && this.#options.drafts && !mayBeRefused)
+      else if (work.kind === 'own' && !mayBeRefused)
         this.convict('own-key-listed', `${page.name} lists ${describe(work)}, whose key only one browser writes`, work)
     }
   }
@@ -270,7 +268,7 @@ export class Judge {
     if (work.savedAt !== undefined && page.seen.has(work)) return 'undone'
     if (saving === 'saved' && savedAt < page.dueFrom) return savedAt < page.openedAt ? 'missing' : 'stale'
     if (saving === 'saved' && work.savedAt !== undefined && work.browser === page.browser) return 'missing'
-    const isKept = this.#options.drafts && !isWin(work) && work.browser === page.browser && localAt < page.openedAt
+    const isKept = !isWin(work) && work.browser === page.browser && localAt < page.openedAt
     // A merge lists only the last value that a browser has given a key.
     const replaces = (one: Work): boolean => one.browser === work.browser && mayReplace(one, work)
     const isListed = work.isListed || this.works.some((one) => one.isListed && replaces(one))

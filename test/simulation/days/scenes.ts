@@ -75,7 +75,7 @@ export class Scenes {
         await this.#aroundGap(this.#gaps, setting)
         this.#prng = prng
       }
-      if (town.hasDrafts && i === roundBefore) {
+      if (i === roundBefore) {
         this.#prng = town.world.prng.fork('round')
         await this.#round()
         this.#prng = prng
@@ -100,11 +100,9 @@ export class Scenes {
       if (first && second) await scene(first, second, rest)
       await this.#pause()
     }
-    if (town.hasDrafts) {
-      this.#prng = town.world.prng.fork('locked phone')
-      await this.#lockedPhone()
-      this.#prng = prng
-    }
+    this.#prng = town.world.prng.fork('locked phone')
+    await this.#lockedPhone()
+    this.#prng = prng
     await this.#evening()
   }
 

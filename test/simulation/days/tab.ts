@@ -63,7 +63,7 @@ export class Tab {
   readonly page: MemoryPage
   /** Since when its browser keeps it frozen, true ms. */
   frozenAt: number | undefined
-  /** Only with `drafts`, and once the page has its room. */
+  /** Once the page has its room. */
   seat: Seat | undefined
   readonly #town: Town
   /** The table has draws of its own, so that it takes none from the calls. */
@@ -195,7 +195,7 @@ export class Tab {
     if (!this.isHolding) return []
     const town = this.#town
     if (this.isBlocked || !town.isOnline(this.person)) this.goesAway()
-    const isExcused = town.doesBoxFail || !town.serverShows(this) || !town.couldKnow(this.person)
+    const isExcused = town.doesBoxFail || !town.serverShows(this) || !town.couldKnow()
     const held: Hold[] = []
     for (const [lock, hold] of this.#holds) {
       const { state } = lock
@@ -293,7 +293,7 @@ export class Tab {
       begunAt: world.now,
       key: '',
     }
-    const couldKnow = this.#town.couldKnow(person)
+    const couldKnow = this.#town.couldKnow()
     judge.works.push(work)
     this.#waits.set(work, 0)
     return this.#joined
@@ -301,7 +301,7 @@ export class Tab {
         const isDone = await calls[kind](this.#appOf(room, fence), work)
         const took = ((world.now - work.begunAt) / 1_000).toFixed(1)
         this.#town.tell(`${this.name} ${isDone ? 'has done' : 'is refused'} ${describe(work)} after ${took} s`, work)
-        if (isDone) judge.done(this.#witness, work, couldKnow && this.#town.knowsAt(person, work.begunAt))
+        if (isDone) judge.done(this.#witness, work, couldKnow && this.#town.knowsAt(work.begunAt))
       })
       .catch((error) => this.#rejected(kind, error, work))
       .finally(() => {
@@ -352,7 +352,7 @@ export class Tab {
     this.#room = room
     this.#watchSharedKey(room).catch((error) => this.#rejected('watch', error))
     this.page.setCondition({ visible: true, phone: true, frozen: false })
-    if (this.#town.hasDrafts) this.#sitAtTable(room)
+    this.#sitAtTable(room)
     if (opensAll || this.#prng.chance(0.4)) this.#openGame(room)
     for (const name of documents) if (opensAll || this.#prng.chance(0.3)) void this.#openDocument(room, name)
     this.#tick()

@@ -23,8 +23,6 @@ export interface Person {
   pages: number
   works: number
   asleepSince: number | null
-  /** From this time on her open pages have had the time and the network to learn of all saved work. */
-  knowsFrom: number
   /** The end of a short gap in her line. */
   gapEnd: Planned | null
 }
@@ -33,15 +31,12 @@ export type Outage = 'stopped' | 'behind-dead-proxy' | 'failing box'
 
 export interface TownOptions {
   readonly names: readonly string[]
-  readonly drafts: boolean
   joinOptions(): JoinOptions & { readonly secret: string }
   savingOf(room: Room): Saving
 }
 
 /** A page that was cut off has found the others and the box after this long, ms: its pings, its longest pause, and a merge. */
 const foundWithin = 30_000
-/** A sleep of this length begins a visit, ms: more than a lease. */
-const visitAfter = 20_000
 /** A visit waits for a box that fails for less than this, ms (X7). */
 const boxAwaitedFor = 15_000
 /** A failed read is at most this long before the merge that it has let through, ms. */
@@ -65,27 +60,24 @@ export class Town {
   readonly firstReady: Map<string, number> = new Map()
   readonly joinOptions: TownOptions['joinOptions']
   readonly savingOf: TownOptions['savingOf']
-  /** X10: a page that is cut off or has slept decides nothing, so only a box that fails for long excuses its win. */
-  readonly hasDrafts: boolean
   /** The last outage. `until` is true ms. */
-  #outage: { readonly kind: Outage; readonly until: number } = { kind: 'stopped', until: Number.NEGATIVE_INFINITY }
+  #outage: { readonly until: number } = { until: Number.NEGATIVE_INFINITY }
   /** All pages have read the box since its last long failure, from this time on. */
   #boxReadFrom = 0
 
-  constructor(world: World, { names, drafts, joinOptions, savingOf }: TownOptions) {
+  constructor(world: World, { names, joinOptions, savingOf }: TownOptions) {
     const prng = world.prng.fork('town')
     this.world = world
-    this.hasDrafts = drafts
     this.joinOptions = joinOptions
     this.savingOf = savingOf
     this.story = new Story(world)
-    this.judge = new Judge({ now: () => world.now, tell: (line, work) => this.tell(line, work), drafts })
+    this.judge = new Judge({ now: () => world.now, tell: (line, work) => this.tell(line, work) })
     this.doubles = new Doubles(world, prng.pick([10, 25, 60]), 0)
     this.doubles.internet.isRealistic = this.doubles.keepsDocuments = true
     this.doubles.warn = (text) => world.note(text)
     this.people = names.map((name) => {
       this.doubles.internet.device(this.doubles.idOf(name)).countsSleep = prng.chance(0.5)
-      return { name, browser: name, tabs: [], pages: 0, works: 0, asleepSince: null, knowsFrom: 0, gapEnd: null }
+      return { name, browser: name, tabs: [], pages: 0, works: 0, asleepSince: null, gapEnd: null }
     })
     world.check(() => {
       for (const { tabs } of this.people) for (const tab of tabs) if (tab.page.thread === world.active) tab.follow()
@@ -137,17 +129,16 @@ export class Town {
     return [...this.doubles.internet.seats].some(({ socket }) => socket.page === page.thread)
   }
 
-  couldKnow(person: Person): boolean {
-    return (this.hasDrafts || this.isOnline(person)) && this.knowsAt(person, this.world.now)
+  couldKnow(): boolean {
+    return this.knowsAt(this.world.now)
   }
 
-  /** Whether nothing that has happened so far excuses a win of hers that began at that time. */
-  knowsAt(person: Person, time: number): boolean {
-    return time >= (this.hasDrafts ? this.#boxReadFrom : person.knowsFrom)
+  /** Whether nothing that has happened so far excuses a win that began at that time. X10: only a box that fails for long does. */
+  knowsAt(time: number): boolean {
+    return time >= this.#boxReadFrom
   }
 
   open(person: Person, opensAll = false): Tab {
-    if (person.tabs.length === 0) this.#beginVisit(person)
     const tab = new Tab(this, person, `${person.name}'s page ${++person.pages}`, opensAll)
     person.tabs.push(tab)
     this.tell(`${tab.name} opens`)
@@ -173,7 +164,7 @@ export class Town {
     person.gapEnd = null
     this.tell(`${person.name} ${changes[line]}`)
     this.judge.leases.disturbed(lease)
-    this.#changeLine(person, line)
+    this.doubles.setLine(person.name, line)
   }
 
   /** Takes her line, or blocks her first page, for so many ms. Does nothing unless that page runs and has its line. */
@@ -184,15 +175,14 @@ export class Town {
     this.figures.gapBegan(this.judge.leases.gapBegins(text, ms, this.isRoomWhole))
     this.tell(text)
     if (gap === 'blocked') {
-      this.#disturb(person, this.world.now + ms)
       tab.block(ms)
       return
     }
-    this.#changeLine(person, gap)
+    this.doubles.setLine(person.name, gap)
     person.gapEnd = this.world.after(ms, 'gap ends', () => {
       person.gapEnd = null
       this.tell(`${person.name} ${changes.up}`)
-      this.#changeLine(person, 'up')
+      this.doubles.setLine(person.name, 'up')
     })
   }
 
@@ -223,8 +213,6 @@ export class Town {
     this.doubles.setAsleep(name, false)
     person.asleepSince = null
     if (asleepSince !== null) this.judge.leases.disturbed(arrivesWithin)
-    if (asleepSince !== null && this.world.now - asleepSince >= visitAfter) this.#beginVisit(person)
-    else if (asleepSince !== null) this.#disturb(person, this.world.now)
     for (const tab of tabs) {
       tab.shown()
       tab.page.setCondition({ visible: true, phone: true, frozen: false })
@@ -264,30 +252,11 @@ export class Town {
       else internet.setServer(isOn ? kind : 'up')
       this.tell(isOn ? `an outage of ${ms / 1_000} s begins: ${kind}` : 'the outage ends')
     }
-    this.#outage = { kind, until }
+    this.#outage = { until }
     if (kind === 'failing box' && ms >= boxAwaitedFor - readBeforeMerge) this.#boxReadFrom = until + foundWithin
     this.judge.leases.disturbed(ms + lease)
     set(true)
     this.world.after(ms, 'outage ends', () => set(false))
-    for (const person of this.people) this.#disturb(person, until)
-  }
-
-  #changeLine(person: Person, line: Line): void {
-    this.doubles.setLine(person.name, line)
-    person.knowsFrom = line === 'up' ? this.world.now + foundWithin : Number.POSITIVE_INFINITY
-  }
-
-  /** A visit that begins with a network reads the box first. */
-  #beginVisit(person: Person): void {
-    const { now } = this.world
-    const { kind, until } = this.#outage
-    const isAwaited = kind === 'failing box' && until - now < boxAwaitedFor - readBeforeMerge
-    person.knowsFrom = this.#lineOf(person) === 'up' ? now : Number.POSITIVE_INFINITY
-    if (now < until && !isAwaited) this.#disturb(person, until)
-  }
-
-  #disturb(person: Person, until: number): void {
-    person.knowsFrom = Math.max(person.knowsFrom, until + foundWithin)
   }
 
   #lineOf({ name }: Person): Line {
