@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it, vi } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import { encodeValue } from '../shared/value.js'
 import { LimitExceededError, StaleFenceError, TaskLostError } from './errors.js'
 import { RoomConnection } from './page/connection/connection.js'
@@ -70,12 +70,6 @@ it('take() is withdrawn by its signal', async () => {
   controller.abort('enough')
   await expect(taking).rejects.toBe('enough')
   expect(port.calls('release')).toHaveLength(1)
-})
-
-it('warns once about a prefix that ends in a letter or digit', () => {
-  using warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
-  for (const prefix of ['email', 'email', 'email/', 'email:', 'v2', 'почта']) new RoomQueue(scope, prefix)
-  expect(warn.mock.calls.map(([text]) => text.split('"')[1])).toEqual(['email', 'v2', 'почта'])
 })
 
 it('take() asks again for a task that is lost before its start, and gives one back if it is aborted then', async () => {

@@ -5,6 +5,7 @@ import { queueWaitsMax, retryDelay, triesMax } from '../machine/queue/limits.js'
 import type { RetryTerms } from '../machine/queue/state.js'
 import type { QueueRecord } from '../machine/queue/view.js'
 import { durationMax } from '../machine/settings.js'
+import { isTaskOf, taskPrefixOf } from '../shared/task-keys.js'
 import { decodeValue, type Storable, type Value } from '../shared/value.js'
 import { checkDuration, checkInteger, checkMembers } from './arguments.js'
 import {
@@ -22,6 +23,7 @@ import type { Loss } from './holds/request.js'
 import { checkNoOptions, optionsOf, waitOptions } from './ignored-options.js'
 import type { Liveness } from './liveness.js'
 import type { Loadable } from './observable.js'
+import { takeOwn } from './own-task.js'
 import type { Scope } from './scope.js'
 import { checkKey } from './store/arguments.js'
 import { checkPrefix, randomId } from './store/new-keys.js'
@@ -115,7 +117,10 @@ export interface QueueView extends Liveness {
   readonly resting: readonly string[]
 }
 
-/** Hands out the keys of the store that begin with `prefix` as tasks, each to one page at a time. */
+/**
+ * Hands out keys of the store as tasks, each to one page at a time. If `prefix` ends in a separator such as `/`, each key
+ * that begins with it is a task. If it ends in a letter or a digit, only the keys that `push` has made are.
+ */
 export interface WorkQueue<T = Value> {
   readonly prefix: string
   /**
@@ -169,6 +174,7 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
   readonly prefix: string
   readonly #scope: Scope
   readonly #newId: () => string
+  readonly #taskPrefix: string
 
   /** `newId` makes the unique end of a key. The simulator passes a seeded one. */
   constructor(scope: Scope, prefix: unknown, newId: () => string = randomId) {
@@ -176,10 +182,7 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
     this.prefix = checkPrefix(prefix)
     this.#newId = newId
     scope.connection.queues.add(this.prefix)
-    if (/[\p{L}\p{M}\p{N}]$/u.test(this.prefix))
-      this.#warn(
-        `hands out and deletes every key that begins so, such as "${prefix}Settings". End the prefix with "/".`,
-      )
+    this.#taskPrefix = taskPrefixOf(this.prefix)
   }
 
   get [Symbol.toStringTag](): string {
@@ -187,7 +190,7 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
   }
 
   async push(task: T, options?: SetOptions): Promise<string> {
-    const key = this.prefix + this.#newId()
+    const key = this.#taskPrefix + this.#newId()
     await new RoomStore(this.#scope).set(key, task, options)
     return key
   }
@@ -196,23 +199,26 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
     const given = optionsOf(options, 'a queue', `lease, tries, delay, ${waitOptions}`)
     const { heartbeat, lease: usual } = this.#scope.defaults.timing()
     const lease = Math.floor(checkDuration(given['lease'], 'options.lease', 3 * heartbeat, durationMax) ?? usual)
-    const command = { type: 'queue.take', prefix: this.prefix, lease } as const
     const bounds = this.#scope.boundsOf(given)
     const { tries = triesMax } = given
     const terms = {
-      prefix: this.prefix,
       // The log has no infinite numbers.
       tries: tries === Infinity ? Number.MAX_SAFE_INTEGER : checkInteger(tries, 'options.tries', 1),
       delay: Math.ceil(checkDuration(given['delay'], 'options.delay', 0, durationMax) ?? retryDelay),
     }
-    for (;;) {
-      const task = await holdOf(
+    const ask = (prefix: string, bounds: WaitBounds, queued?: () => void): Promise<HeldTask<T>> =>
+      holdOf(
         this.#scope,
-        { command, bounds },
+        { command: { type: 'queue.take', prefix, lease }, bounds },
         (taken, source) => new HeldTask<T>(source, taken, lease),
+        undefined,
+        queued,
       )
+    const own = this.#taskPrefix
+    for (;;) {
+      const task = await (own === this.prefix ? ask(own, bounds) : takeOwn(this.#scope, this.prefix, bounds, ask))
       try {
-        await task.start(terms, bounds, lease)
+        await task.start({ prefix: task.key.startsWith(own) ? own : task.key, ...terms }, bounds, lease)
       } catch (error) {
         if (error instanceof IncompatiblePeerError)
           this.#warn('gives each task five tries without a delay, until every member of the room is updated.')
@@ -276,12 +282,25 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
   async retry(key?: string, options?: unknown): Promise<number> {
     checkNoOptions(options, 'queue.retry()')
     const chosen = key === undefined ? null : checkKey(key)
-    const { count } = await this.#scope.write({ type: 'queue.retry', prefix: this.prefix, key: chosen })
-    return count
+    const { prefix } = this
+    const own = this.#taskPrefix
+    const retry = async (scope: Scope, key: string | null): Promise<number> =>
+      (await scope.write({ type: 'queue.retry', prefix: key && isTaskOf(prefix)(key) ? prefix : own, key })).count
+    if (chosen !== null || own === prefix) return retry(this.#scope, chosen)
+    const { writing } = this.#scope
+    return this.#scope.writeInSteps(async () => {
+      const count = await retry(writing, null)
+      const { resting } = await writing.view<QueueRecord>('queue', prefix, 'local', 'wait')
+      const counts = await Promise.all(resting.flatMap((key) => (key.startsWith(own) ? [] : retry(writing, key))))
+      return counts.reduce((sum, one) => sum + one, count)
+    })
   }
 
   observe(): Loadable<QueueView> {
-    const show = (record: QueueRecord | null) => record ?? { waiting: 0, delayed: 0, taken: [], resting: [] }
+    const show = (record: QueueRecord | null): QueueRecord => {
+      const { waiting = 0, delayed = 0, taken = [], resting = [] } = record ?? {}
+      return { waiting, delayed, taken, resting }
+    }
     return observePart(this.#scope, 'queue', this.prefix, show)
   }
 

@@ -2,6 +2,7 @@
 import type { NamedValues } from '../contract/backup.js'
 import type { Backup } from '../host/backup/format.js'
 import { isSameBytes } from '../shared/same-bytes.js'
+import { isTaskOf } from '../shared/task-keys.js'
 
 export interface Change {
   readonly name: string
@@ -29,7 +30,8 @@ export function changesBetween(
   queues: readonly string[],
   only: (name: string) => boolean = () => true,
 ): Changes {
-  const isTask = (key: string): boolean => queues.some((prefix) => key.startsWith(prefix))
+  const tests = queues.map(isTaskOf)
+  const isTask = (key: string): boolean => tests.some((test) => test(key))
   return {
     keys: changesOf(old.keys, present.keys).filter(({ name }) => !ofLibrary.test(name) && !isTask(name) && only(name)),
     variables: changesOf(old.variables, present.variables).filter(({ name }) => !ofLibrary.test(name) && only(name)),

@@ -159,3 +159,14 @@ it('a queue stays as it is, also if the restoring page has not opened it, so no 
   await network.advance(5_000)
   expect([ran, await ben.store()]).toEqual([['second mail'], { day: 'Monday' }])
 })
+
+it('a restore leaves the tasks of the queue `email`, and takes `emailSettings` back', async () => {
+  const { enter, done } = await planOffice()
+  const ann = await enter('ann')
+  await ann.set('emailSettings', 'old')
+  const id = await done(ann.versions.save())
+  const key = await done(ann.room.queue('email').push('mail'))
+  await ann.set('emailSettings', 'new')
+  await ann.restore(id)
+  expect(await ann.store()).toEqual({ emailSettings: 'old', [key]: 'mail' })
+})

@@ -9,10 +9,10 @@ const lease = 2_000
 const optimistic = { optimistic: true }
 const tick = (count = 0): number => count + 1
 
-/** The different values that an optimistic view of `k` shows, one after the other. */
-function record<T>(store: Store) {
+/** The different values that an optimistic view of the key shows, one after the other. */
+function record<T>(store: Store, key = 'k') {
   const seen: (T | undefined)[] = []
-  store.observe<T>('k', optimistic).subscribe((found) => found?.value !== seen.at(-1) && seen.push(found?.value))
+  store.observe<T>(key, optimistic).subscribe((found) => found?.value !== seen.at(-1) && seen.push(found?.value))
   return seen
 }
 
@@ -90,12 +90,11 @@ describe('[S17] an optimistic view', () => {
   })
 
   it('does not show a write twice in the views of a grant that this write causes', async () => {
-    const { story, cy, store, seen } = await open('grant')
-    // The queue warns of a prefix without a slash.
-    vi.spyOn(console, 'warn').mockImplementationOnce(() => {})
-    const taken = cy.page.room.queue('k').take()
+    const { story, cy, store } = await open('grant')
+    const seen = record(store, 'jobs/1')
+    const taken = cy.page.room.queue('jobs/').take()
     await story.pass(200)
-    await story.settle(Promise.all([store.update('k', tick), taken]))
+    await story.settle(Promise.all([store.update('jobs/1', tick), taken]))
     expect(seen).toEqual([1])
   })
 })

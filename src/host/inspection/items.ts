@@ -15,6 +15,7 @@ import { viewQueue } from '../../machine/queue/view.js'
 import { waitsOutside } from '../../machine/registry.js'
 import { freeOf } from '../../machine/semaphore/queue.js'
 import type { WaitingPermits } from '../../machine/semaphore/state.js'
+import { queueOf } from '../../shared/task-keys.js'
 
 /** An item with all its claims. */
 export interface WholeItem extends Omit<Item, 'holders' | 'waiters'> {
@@ -126,8 +127,8 @@ function elections(machine: MachineState, claim: ClaimOf): WholeItem[] {
 /** The room knows a queue only by the pages that take from it. */
 function queues(machine: MachineState, claim: ClaimOf): WholeItem[] {
   const state = queue.in(machine)
-  const prefixes = new Set(state.waits.map(({ prefix }) => prefix))
-  for (const { terms } of state.tasks.values()) if (terms) prefixes.add(terms.prefix)
+  const prefixes = new Set(state.waits.map(({ prefix }) => queueOf(prefix)))
+  for (const { terms } of state.tasks.values()) if (terms) prefixes.add(queueOf(terms.prefix))
   return [...prefixes].map((name) => {
     const { waiting, taken, resting } = viewQueue(state, name, machine)
     return {
@@ -139,7 +140,7 @@ function queues(machine: MachineState, claim: ClaimOf): WholeItem[] {
         resting.length > 0 && `${resting.length} dead-lettered`,
       ),
       holders: [],
-      waiters: state.waits.filter(({ prefix }) => prefix === name).map(({ session }) => claim(session)),
+      waiters: state.waits.filter(({ prefix }) => queueOf(prefix) === name).map(({ session }) => claim(session)),
     }
   })
 }
