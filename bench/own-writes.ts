@@ -8,7 +8,7 @@ import { median } from './samples.js'
 import { reasonOf } from './waiting.js'
 
 const ways: readonly Way[] = ['an optimistic view', 'Yjs', 'a plain view']
-/** Keys under the view: the least, and about the limit of a store without `largeStore`. */
+/** Keys under the view: the least, and a few thousand. */
 const sizes = [1, 4_000]
 /** The moves of one round. A move takes a frame or two, so samples are cheap. */
 const movesInRound = 10

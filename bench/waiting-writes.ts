@@ -6,7 +6,7 @@ import { openApp } from './apps.js'
 import type { Part, Row } from './result.js'
 import { median } from './samples.js'
 
-/** The writes of each loop. 4,000 keys are about the limit of a store without `largeStore`. */
+/** The writes of each loop. */
 const bursts: readonly (readonly [Burst, number])[] = [
   ['updates under useStore', 6_000],
   ['sets under useEntries', 4_000],

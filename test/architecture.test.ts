@@ -3,17 +3,14 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { readSources, root } from '../scripts/tree.js'
-import type { Item } from '../src/host/wire/frame.js'
-import { protocol } from '../src/host/wire/versions.js'
 import { codeIn, tableOf } from './recipes/blocks.js'
 
 const read = (file: string): string => readFileSync(join(root, file), 'utf8')
 const found = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, part]) => part ?? '')
 
-const rows = tableOf('src/host/wire/README.md', 'Items').map(([item, , , , rules = '', oldest, files]) => ({
+const rows = tableOf('src/host/wire/README.md', 'Items').map(([item, , , , rules = '', files]) => ({
   type: codeIn(item).join(),
   rules: found(rules, /\b([A-Z]\d+)\b/g),
-  oldest: Number(oldest),
   files: codeIn(files),
 }))
 
@@ -23,9 +20,7 @@ it('the table of wire items has each item once', () => {
   expect(rows.map(({ type }) => type).sort()).toEqual(['hello', ...found(codes, /^ +(\w+): \d+,/gm)].sort())
 })
 
-it.each(rows)('the row of $type has its oldest wire version, and files and rules that exist', (row) => {
-  const item = { type: row.type, message: {} } as Item
-  expect(protocol.find((dialect) => dialect.knows(item))?.version).toBe(row.oldest)
+it.each(rows)('the row of $type has files and rules that exist', (row) => {
   expect(row.files).not.toEqual([])
   expect(row.files.filter((file) => !existsSync(join(root, 'src/host', file)))).toEqual([])
   expect(found(read('docs/internals/protocol.md'), /^### (\w+):/gm)).toEqual(expect.arrayContaining(row.rules))

@@ -19,7 +19,7 @@ function show({ size }: { size: number }): void {
 
 const libraries = {
   async Comity(name: string): Promise<Admit> {
-    const { store } = await join(name, { largeStore: true })
+    const { store } = await join(name)
     const tickets = store.observeAll('ticket/')
     tickets.subscribe(show)
     await tickets.loaded

@@ -17,7 +17,7 @@ export type Report = Finished & { team: string }
 export type Passed = { round: number; results: Record<string, number> }
 
 export interface Rounds {
-  /** How many. Each one keeps a key of the team's room, which has 4,096. */
+  /** How many. Each one keeps a key of the team's room, which has 65,536. */
   rounds: number
   /** A name of this page that is unique in its team and outlives a reload, so that its part counts once. */
   member: string

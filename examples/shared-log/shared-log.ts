@@ -1,6 +1,6 @@
 /**
  * A log that every page appends to, and that all pages read in the same order: that of the store's
- * revisions. Each event takes one of the room's 4,096 keys, so delete the old ones of a long log.
+ * revisions. Each event takes one of the room's 65,536 keys, so delete the old ones of a long log.
  */
 import type { Room, SetChange, Value } from 'comity'
 

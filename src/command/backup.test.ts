@@ -56,7 +56,7 @@ it('copies a private room into an open one, at a server with tokens', async () =
   expect((await next.store.get('b'))?.value).toBe(2)
 })
 
-it('imports more than 4,096 keys only with --large-store', async () => {
+it('imports more than 4,096 keys', async () => {
   const server = await createSignalingServer({ host: '127.0.0.1', port: 0 })
   const folder = temporaryPath()
   const room = await join('hall', { signaling: server.url, directory: joinPath(folder, 'rooms') })
@@ -65,8 +65,7 @@ it('imports more than 4,096 keys only with --large-store', async () => {
   const keys = Array.from({ length: 4_097 }, (_, i) => [`${10_000 + i}`, encodeValue(i)] as const)
   writeFileSync(file, encodeBackup({ revision: 1, keys, counters: [], variables: [] }))
   const args = ['import', 'hall', file, '--signaling', server.url]
-  expect(await run(args)).toMatchObject({ code: 1, stderr: expect.stringContaining('--large-store') })
-  expect(await run([...args, '--large-store'])).toEqual({ code: 0, stdout: 'imported 4097\n', stderr: '' })
+  expect(await run(args)).toEqual({ code: 0, stdout: 'imported 4097\n', stderr: '' })
 })
 
 it('copies the Yjs documents of a kept room', async () => {

@@ -29,19 +29,14 @@ describe('[W7] withRoom with create: true', { timeout: 60_000 }, () => {
     expect(await room.counter('calls').add(1)).toBe(4)
   })
 
-  it('fills a room past 4,096 keys only with keep.largeStore', async () => {
+  it('fills a room past 4,096 keys', async () => {
     const fill = async ({ room: { store } }: ServedRoom): Promise<number> => {
       const sets = Array.from({ length: 4_097 }, (_, i) => ({ set: `k${i}`, value: i }))
       while (sets.length > 0) await store.transact({ then: sets.splice(0, 128) })
       return (await store.entries()).length
     }
-    const [large, small] = [await startOffice({ largeStore: true }), await startOffice()]
-    expect(await large.server.withRoom('board', fill, { create })).toBe(4_097)
-    await expect(small.server.withRoom('board', fill, { create })).rejects.toThrow('keep.largeStore')
-    const keep = { directory: temporaryPath(), largeStore: 'yes' as never }
-    await expect(createSignalingServer({ port: 0, host: '127.0.0.1', keep })).rejects.toThrow(
-      'keep.largeStore: expected',
-    )
+    const { server } = await startOffice()
+    expect(await server.withRoom('board', fill, { create })).toBe(4_097)
   })
 
   it('founds the room for which a page already waits', async () => {

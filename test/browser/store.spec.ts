@@ -180,24 +180,14 @@ for (const meeting of meetings.filter((meeting) => meeting !== 'one browser')) {
   )
 }
 
-test('[F5] a store takes its 4,097th key once the page has joined with largeStore', async ({ sharedPage: page }) => {
-  const seen = await page.evaluate(async () => {
-    const { comity, outcome } = window.kit
-    const small = await comity.join('stadium')
-    const sets = Array.from({ length: 4_096 }, (_, i) => ({ set: `k${i}`, value: i }))
-    while (sets.length > 0) await small.store.transact({ then: sets.splice(0, 128) })
-    const refused = await outcome(() => small.store.set('more', 1))
-    const beside = await outcome(() => comity.join('stadium', { largeStore: true }))
-    await small.leave()
-    const large = await comity.join('stadium', { largeStore: true })
-    await large.store.set('more', 1)
-    const keys = (await large.store.entries()).length
-    await large.leave()
-    return { refused, beside, keys }
+test('[F5] a store takes its 4,097th key', async ({ sharedPage: page }) => {
+  const keys = await page.evaluate(async () => {
+    const room = await window.kit.comity.join('stadium')
+    const sets = Array.from({ length: 4_097 }, (_, i) => ({ set: `k${i}`, value: i }))
+    while (sets.length > 0) await room.store.transact({ then: sets.splice(0, 128) })
+    const { length } = await room.store.entries()
+    await room.leave()
+    return length
   })
-  expect(seen).toMatchObject({
-    refused: { name: 'LimitExceededError', message: expect.stringContaining('largeStore: true') },
-    beside: { name: 'OptionsMismatchError', details: { option: 'largeStore' } },
-    keys: 4_097,
-  })
+  expect(keys).toBe(4_097)
 })

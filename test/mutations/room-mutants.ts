@@ -261,16 +261,10 @@ const frames: readonly RoomMutant[] = [
   },
   {
     ...versions,
-    name: 'the machine is raised while a member is away',
-    find: 'peers.peer(peerId)?.canApply ?? 0',
-    replace: 'peers.peer(peerId)?.canApply ?? abilities.canApply',
-    cites: ['F5'],
-  },
-  {
-    ...versions,
-    name: 'the machine is raised as soon as its leader can',
-    find: 'const canAll = Math.min(own, ...others',
-    replace: 'const canAll = Math.max(own, ...others',
+    file: 'host/wire/handshake.ts',
+    name: 'an outdated peer of another history is taken for a stranger',
+    find: 'if (this.isOutdated(hello)) return this.cannotFollow(hello)',
+    replace: '',
     cites: ['F5'],
   },
   {

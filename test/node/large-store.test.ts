@@ -20,7 +20,7 @@ async function fill({ store }: Room, prefix: string, count: number, each: number
 it('a full store refuses a key by name, and outlives a restart, a newcomer and an export', slow, async () => {
   const office = await startOffice({ voters: 'keepers' })
   const directory = temporaryPath()
-  const { room: ann } = await office.edit('stadium', { directory, largeStore: true })
+  const { room: ann } = await office.edit('stadium', { directory })
   await fill(ann, 'ticket', largeStoreKeysMax, 3)
   await expect(ann.store.set('more', 1)).rejects.toMatchObject({ limit: 'storeKeys', value: 65_536 })
   await ann.leave()
@@ -30,7 +30,7 @@ it('a full store refuses a key by name, and outlives a restart, a newcomer and a
   const { room: back } = await office.edit('stadium', { directory })
   expect([await countOf(newcomer), await countOf(back)]).toEqual([largeStoreKeysMax, largeStoreKeysMax])
 
-  const { room: other } = await office.edit('arena', { largeStore: true })
+  const { room: other } = await office.edit('arena')
   expect(await other.import(await newcomer.export())).toMatchObject({ skipped: [] })
   expect(await countOf(other)).toBe(largeStoreKeysMax)
 })
@@ -43,7 +43,7 @@ it('[N4] 40,000 keys of single writes merge into a room that has the small limit
   const second = Math.floor(Date.now() / 1_000)
   await vi.waitUntil(() => Date.now() / 1_000 > second + 1, slow)
   const directory = temporaryPath()
-  const { room: apart } = await there.edit('stadium', { directory, largeStore: true })
+  const { room: apart } = await there.edit('stadium', { directory })
   for (let i = 0; i < 40; i++)
     await Promise.all(Array.from({ length: 1_000 }, (_, k) => apart.store.set(`${k}/${i}`, i)))
   await there.server.close()

@@ -137,7 +137,7 @@ it('has the values of the fixed limits', () => {
   expect(numbersOf('Fixed limits')).toEqual({
     members: membersMax,
     valueBytes: valueBytesMax,
-    storeKeys: store.storeKeysMax,
+    storeKeys: store.largeStoreKeysMax,
     storeBytes: store.storeBytesMax,
     transactionOps: store.transactionOpsMax,
     transactionBytes: store.transactionBytesMax,

@@ -20,12 +20,12 @@ import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
 const incarnation = { counter: 3, nonce: 'nonce' }
 
 describe('as in release 0.4.0', () => {
-  it('a frame of wire 6 has these bytes, with each item that wire 5 lacks', () => {
+  it('the items of that release have these bytes in a frame of wire 7', () => {
     const text =
-      'BiQBBHJvb20BBGZvcmsAA2FubgMFbm9uY2UDYm9iAQMFbm9uY2UEAAAPBAcJHQMBAgMrA2NpZAMFbm9uY2UDZGFuBS8CA2V2ZQNmYXk='
+      'ByQBBHJvb20BBGZvcmsAA2FubgMFbm9uY2UDYm9iAQMFbm9uY2UEAAAPBAcJHQMBAgMrA2NpZAMFbm9uY2UDZGFuBS8CA2V2ZQNmYXk='
     const ends = { from: 'ann', to: 'bob' }
     const frame: Frame = {
-      ...{ version: 6, lineage: { roomId: 'room', epoch: 1, forkId: 'fork' } },
+      ...{ version: 7, lineage: { roomId: 'room', epoch: 1, forkId: 'fork' } },
       ...{ ...ends, fromIncarnation: incarnation, toIncarnation: incarnation },
       items: [
         { type: 'raft', group: 0, message: { type: 'stable', ...ends, term: 4, index: 7, read: 9 } },
@@ -92,7 +92,7 @@ describe('as in release 0.4.0', () => {
 })
 
 describe('as in release 0.5.0', () => {
-  it('a frame of wire 7 has these bytes, with each item that wire 6 lacks', () => {
+  it('a frame of wire 7 has these bytes', () => {
     const text = 'ByQBBHJvb20BBGZvcmsAA2FubgMFbm9uY2UDYm9iAQMFbm9uY2UEPgICAQIBAzysAj2sAgIEBTABBg=='
     const frame: Frame = {
       ...{ version: 7, lineage: { roomId: 'room', epoch: 1, forkId: 'fork' } },
@@ -167,7 +167,7 @@ describe('as in release 0.9.0', () => {
   it('the note of an answer has this name and these bytes', () => {
     const set = vi.fn((_name: string, _value: Uint8Array) => ({ saved: Promise.resolve() }))
     const edits = ['ann:2', 'bob:5'].map((dot) => ({ dot, value: encodeValue(dot) }))
-    new AnswerNotes({ versions: () => [], oldBrowsers: [], set } as never, 'title').write('ann:3', edits as never)
+    new AnswerNotes({ versions: () => [], set } as never, 'title').write('ann:3', edits as never)
     expect(set.mock.calls.map(([name, value]) => [name, Buffer.from(value).toString('base64')])).toEqual([
       ['comity:guests/answers/title', 'oWVhbm46M6JjYW5uAmNib2IF'],
     ])

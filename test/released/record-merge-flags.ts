@@ -15,9 +15,9 @@ const version = process.argv[2]
 if (!/^\d+\.\d+\.\d+$/.test(version ?? ''))
   throw new Error('usage: test/released/record-merge-flags.ts VERSION, such as 0.10.0')
 
-/** Without `merge: 'keys'` and with few keys, only `isLarge` says that the store had the larger limit. */
+/** With few keys, only `isLarge` says that the store had the larger limit. */
 async function endLargeStore(): Promise<Merges | undefined> {
-  const options = { partition: 'continue', continueAfter: 2_000, largeStore: true } as const
+  const options = { partition: 'continue', continueAfter: 2_000 } as const
   const { story, gates, part, connect } = await openGates('recorded large store', options)
   const [first, , apart] = gates
   await set(story, first, 'title', 'Concert')

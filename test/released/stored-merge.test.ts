@@ -29,17 +29,15 @@ it.each(['0.9.0'])('[N3] a page shows the state that %s has saved, and goes on f
 describe('in the record of merges of 0.10.0', () => {
   const { large, newcomer, caughtUp } = read('merge-flags-0.10.0')
 
-  it('[N4] an ended store brings its keys and its larger limit into a room with the small limit', async () => {
+  it('[N4] an ended store brings its keys into the room', async () => {
     const story = new Story('large store', abroad)
     const member = await ready(story, visit(story, {}))
-    const version = (): number => story.hostOf(member).host.machine.version
-    expect(version()).toBeLessThan(7)
     const browser = story.sim.createBrowser()
     browser.merges = large
     browser.joinOptions = { create: false }
     await ready(story, story.sim.openTab(browser))
     await story.until(() => browser.merges?.ended.length === 0)
-    expect([version(), await storeOf(story, member)]).toEqual([7, { title: 'Concert', 'ticket/2': 'in' }])
+    expect(await storeOf(story, member)).toEqual({ title: 'Concert', 'ticket/2': 'in' })
   })
 
   it.each([

@@ -1,7 +1,7 @@
 /** What becomes of the writes of a history that ends. `src/host/carry` tests each rule by itself. */
 import { describe, expect, it, vi } from 'vitest'
 import { type LateCode, lateCode } from '../../src/host/late-code.js'
-import { storeKeysMax } from '../../src/machine/store/limits.js'
+import { storeBytesMax } from '../../src/machine/store/limits.js'
 import { Late } from '../../src/shared/late.js'
 import type { Surgery } from '../../src/simulation/doubles/stage.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
@@ -136,53 +136,24 @@ describe('[N4] a carry', () => {
 
   it('lists what a full store cannot take', async () => {
     const { story, a, b, meet } = await twoRooms('full')
-    const fill = Array.from({ length: storeKeysMax - 2 }, (_, i) => ({ set: `k${i}`, value: i }))
-    while (fill.length > 0) await story.settle(a.page.room.store.transact({ then: fill.splice(0, 128) }))
-    for (const key of ['fits', 'too many']) await set(story, b, key, 'of b')
+    const part = new Uint8Array(60_000)
+    for (let i = 0; i < Math.floor(storeBytesMax / 60_050); i++)
+      await story.settle(a.page.room.store.set(`k${i}`, part))
+    await set(story, b, 'fits', 'of b')
+    await story.settle(b.page.room.store.set('too much', part))
     await meet()
     expect(await get(story, a, 'fits')).toBe('of b')
-    expect(b.page.room.unmerged.current).toMatchObject([{ key: 'too many', value: 'of b', reason: 'limit' }])
+    expect(b.page.room.unmerged.current).toMatchObject([{ key: 'too much', reason: 'limit' }])
   })
 
-  it('[F5] with largeStore, raises the limit of keys for what the store could not take', async () => {
-    const { story, a, b, meet } = await twoRooms('enlarged')
-    const fill = Array.from({ length: storeKeysMax - 1 }, (_, i) => ({ set: `k${i}`, value: i }))
-    while (fill.length > 0) await story.settle(a.page.room.store.transact({ then: fill.splice(0, 128) }))
-    b.browser.joinOptions = { largeStore: true }
-    b.reload()
-    await set(story, b, 'more', 'of b')
-    await meet()
-    expect([await get(story, a, 'more'), b.page.room.unmerged.current]).toEqual(['of b', []])
-  })
-
-  it('[F5] without largeStore, brings the larger limit of its ended history along', async () => {
+  it('[F5] carries keys into a store that then has more than 4,096', async () => {
     const { story, a, b, meet } = await twoRooms('large')
     const fill = Array.from({ length: 3_999 }, (_, i) => ({ set: `k${i}`, value: i }))
     while (fill.length > 0) await story.settle(a.page.room.store.transact({ then: fill.splice(0, 128) }))
-    const reload = (largeStore: boolean) => {
-      b.browser.joinOptions = { largeStore }
-      b.reload()
-      return ready(story, b)
-    }
-    await reload(true)
     await story.settle(Promise.all(Array.from({ length: 1_000 }, (_, i) => b.page.room.store.set(`b${i}`, i))))
-    await reload(false)
     await meet()
     const stored = await story.settle(b.page.room.store.entries())
     expect([stored.length, b.page.room.unmerged.current.length]).toEqual([5_000, 0])
-  })
-
-  it('[F5] waits until the last member of an older release has updated', async () => {
-    let isOld = true
-    const abilities = ({ browserId }: { browserId: string }) => (browserId === 'a' && isOld ? { canApply: 3 } : {})
-    const { story, a, b, meet } = await twoRooms('older release', { surgery: { abilities } })
-    await set(story, b, 'note', 'of b')
-    await meet()
-    expect(b.page.room.unmerged.current).toMatchObject([{ key: 'note', reason: 'pending' }])
-    isOld = false
-    a.reload()
-    await story.until(() => b.page.room.unmerged.current.length === 0, 20_000)
-    expect(await storeOf(story, a)).toEqual({ title: 'of a', note: 'of b' })
   })
 
   it('finds the log of a closed tab that no page claims', async () => {

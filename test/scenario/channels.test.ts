@@ -1,6 +1,4 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import type { Self } from '../../src/host/wire/peers.js'
-import { type Protocol, protocol } from '../../src/host/wire/versions.js'
 import { type Channel, ChannelError, type ChannelPeer, LimitExceededError, RoomLeftError } from '../../src/index.js'
 import { messageBytesMax, unsettledMax } from '../../src/shared/channel.js'
 import { fairWeather } from '../../src/simulation/doubles/network.js'
@@ -249,20 +247,6 @@ describe('a channel', () => {
     expect((await story.settle(last)).delivered).toHaveLength(2)
     expect(sent.map(({ error }) => error)).toEqual([signal.reason, signal.reason])
     expect(bob.heard).toEqual(['last'])
-  })
-
-  it('reaches a page that speaks the protocol of the previous release', async () => {
-    const released: Protocol = [protocol[0]]
-    const old = new Set<string>()
-    const surgery = { abilities: ({ browserId }: Self) => (old.has(browserId) ? { protocol: released } : {}) }
-    const story = new Story('released', { registrar: true, surgery })
-    const browser = story.sim.createBrowser()
-    old.add(browser.id)
-    const member = story.sim.openTab(browser)
-    await story.until(() => member.page.room.status === 'ready')
-    const [ann, bob] = await meet(story, [...(await story.open(1)), member])
-    expect(await story.settle(ann.channel.send(1))).toEqual({ delivered: [bob.peerId], unknown: [] })
-    expect(Object.values(metricsOf(member).refused).filter(Boolean)).toEqual([])
   })
 })
 

@@ -1,6 +1,5 @@
 /** Elections, ballots, queues and calendars in a whole room with the default timing. */
 import { describe, expect, it } from 'vitest'
-import { IncompatiblePeerError } from '../../src/client/errors.js'
 import { defaultTiming } from '../../src/machine/settings.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { Story } from './story.js'
@@ -151,31 +150,4 @@ describe('a queue', () => {
     b.wake()
     expect(await story.settle(taking)).toMatchObject({ value: 1, tries: 1 })
   })
-})
-
-it('[F5] beside a member with machine version 2 only the calendar works, and the rest once it has left', async () => {
-  let oldBrowser: string | undefined
-  const abilities = ({ browserId }: { browserId: string }) => {
-    oldBrowser ??= browserId
-    return browserId === oldBrowser ? { canApply: 2 } : {}
-  }
-  const story = new Story('an older member', { registrar: true, surgery: { abilities } })
-  const [old, tab] = (await story.open(1, 1, 1)) as [SimTab, SimTab]
-  const { room } = tab.page
-  const calls: (() => Promise<unknown>)[] = [
-    () => stand(tab, 1),
-    () => room.election('host').rescore(2),
-    () => room.election('host').anoint(room.peerId),
-    () => room.ballots.respond('', () => ({ vote: 'accept' })),
-    () => room.ballots.propose('plan', 1),
-    () => jobs(tab).take(),
-    () => jobs(tab).retry(),
-  ]
-  for (const call of calls) await expect(story.settle(call())).rejects.toThrow(IncompatiblePeerError)
-  await story.settle(jobs(tab).push(1))
-  await story.settle(room.calendar('lab/').book({ start: 0, end: 1 }))
-  expect(await story.settle(old.page.room.calendar('lab/').list())).toHaveLength(1)
-  await story.settle(old.page.room.leave())
-  await story.pass(3_000)
-  for (const call of calls) await story.settle(call())
 })

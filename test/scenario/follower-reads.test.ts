@@ -1,6 +1,5 @@
 /** What a follower's read takes among two and three browsers, and that it misses no write (R3). */
 import { describe, expect, it } from 'vitest'
-import { protocol } from '../../src/host/wire/versions.js'
 import { checkHistory } from '../../src/simulation/linearizability/check.js'
 import { Recorder } from '../../src/simulation/linearizability/recorder.js'
 import type { SimTab } from '../../src/simulation/tab.js'
@@ -42,14 +41,8 @@ describe('[R3] a follower reads in one round trip', () => {
   })
 })
 
-it.each([
-  ['of today', ''],
-  ['of wire 5 at the leader', 'a'],
-  ['of wire 5 at the reader', 'b'],
-])('[R3] the history is linearizable when a follower sees a commit before its leader: peers %s', async (_, old) => {
-  const abilities = ({ browserId }: { browserId: string }) =>
-    browserId === old ? { protocol: [protocol[0]] as const } : {}
-  const { story, followers } = await distantRoom('ahead', [4, roundTrip], { surgery: { abilities } })
+it('[R3] the history is linearizable when a follower sees a commit before its leader', async () => {
+  const { story, followers } = await distantRoom('ahead', [4, roundTrip])
   const [reader, writer] = followers as [SimTab, SimTab]
   // The reader's request overtakes both acknowledgements: its own waits for the disk, the writer's is far.
   for (const disk of reader.browser.disks.values()) disk.condition.writeMs = 2 * roundTrip

@@ -1,7 +1,6 @@
 /** A browser calls `forget()` while it has a vote that the others need (N8). */
 import { describe, expect, it } from 'vitest'
 import type { Waiting } from '../../src/client/page/waiting/waiting.js'
-import { protocol } from '../../src/host/wire/versions.js'
 import { encode } from '../../src/shared/codec.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
@@ -130,17 +129,6 @@ describe('[N8] the browser that left last has forgotten the room', () => {
     const back = visit(story, {}, cy)
     await allInOne(story, [second, back])
     expect(await get(story, back, 'key')).toBe('value')
-  })
-
-  it('goes on beside a former member of wire 6, which is sent no report', async () => {
-    const abilities = ({ browserId }: { browserId: string }) =>
-      browserId === 'a' ? { protocol: [protocol[0], ...protocol.slice(1, 2)] as const } : {}
-    const { story, ann, ben, cy } = await evening('wire 6', 'close', { surgery: { abilities } })
-    await expectWhole(
-      story,
-      [ann, ben, cy].map((tab) => visit(story, {}, tab)),
-    )
-    expect(protocol.map(({ knows }) => knows({ type: 'forgotten', body: encode({}) }))).toEqual([false, false, true])
   })
 })
 

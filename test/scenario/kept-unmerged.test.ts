@@ -1,8 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
 import { KeptUnmerged } from '../../src/host/carry/kept-unmerged.js'
 import { type LateCode, lateCode } from '../../src/host/late-code.js'
-import type { Self } from '../../src/host/wire/peers.js'
-import { type Dialect, protocol } from '../../src/host/wire/versions.js'
 import { encode } from '../../src/shared/codec.js'
 import { Late } from '../../src/shared/late.js'
 import { encodeValue } from '../../src/shared/value.js'
@@ -10,16 +8,6 @@ import type { Surgery } from '../../src/simulation/doubles/stage.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { abroad, allInOne, get, night, ready, set, visit } from './apart.js'
 import { Story } from './story.js'
-
-/** As a page of 0.3.0 speaks it: the new item would end its link. */
-const wire5: Dialect = {
-  ...protocol[0],
-  readItem: (reader, from, to) => {
-    const item = protocol[0].readItem(reader, from, to)
-    if (item.type === 'unmerged') throw new RangeError('unknown item type')
-    return item
-  },
-}
 
 /** What the tab's browser has on its disk, without the dismissed records. */
 function storedBy({ browser }: SimTab): string[] {
@@ -35,8 +23,6 @@ function listOf(tab: SimTab) {
  * these keys, which the founder has too. Then the founder returns.
  */
 async function conflict(seed: string, { keepers = 1, keys = ['title'], value = 'of the script', isLate = false } = {}) {
-  const released = new Set<string>()
-  const abilities = ({ browserId }: Self) => (released.has(browserId) ? { protocol: [wire5] as const } : {})
   // The second script of each worker comes a moment after the worker has asked for it.
   const late: Surgery['late'] = (_self, thread) => {
     const code: Late<LateCode> = new Late(() =>
@@ -44,7 +30,7 @@ async function conflict(seed: string, { keepers = 1, keys = ['title'], value = '
     )
     return isLate ? code : undefined
   }
-  const story = new Story(seed, { ...abroad, surgery: { abilities, late } })
+  const story = new Story(seed, { ...abroad, surgery: { late } })
   const write = (tab: SimTab, text: string) =>
     story.settle(Promise.all(keys.map((key) => tab.page.room.store.set(key, text))), 60_000)
   const founder = await ready(story, visit(story))
@@ -62,7 +48,7 @@ async function conflict(seed: string, { keepers = 1, keys = ['title'], value = '
   const shows = (count: number, ...tabs: SimTab[]) =>
     story.until(() => tabs.every((tab) => listOf(tab).length === count), 2_000, `${count} unmerged writes`)
   const dismissAll = (tab: SimTab) => story.settle(tab.page.room.dismiss(listOf(tab).map(({ id }) => id)))
-  return { story, ann, script, keeper: kept[0] as SimTab, kept, released, shows, dismissAll }
+  return { story, ann, script, keeper: kept[0] as SimTab, kept, shows, dismissAll }
 }
 
 describe("[N5] [M7] a keeper's unmerged write", () => {
@@ -198,16 +184,6 @@ describe("[N5] [M7] a keeper's unmerged write", () => {
     // The page asks again in its own next round, and hears of the write in the keeper's.
     await story.pass(62_000)
     expect([listOf(ann), listOf(back)]).toMatchObject([[], [{ value: 'second' }]])
-  })
-
-  it('does not reach a page of wire 5, which works as before', async () => {
-    const { story, released } = await conflict('released')
-    const browser = story.sim.createBrowser()
-    released.add(browser.id)
-    const old = await ready(story, story.sim.openTab(browser), 2_000)
-    const lock = await story.acquire(old, 'doc')
-    await story.pass(40_000)
-    expect([lock.state, listOf(old), await get(story, old, 'title')]).toEqual(['held', [], 'of the founder'])
   })
 
   it('reaches a page that has missed the first messages', async () => {

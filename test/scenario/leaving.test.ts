@@ -1,6 +1,5 @@
 /** Goodbyes at busy times. `test/simulation/goodbyes.ts` has the sweeps, and `npm run sweep` runs them in full. */
 import { describe, expect, it } from 'vitest'
-import { protocol } from '../../src/host/wire/versions.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { describeGoodbye, type Goodbye, goesOn, instantsOf, latencies } from '../simulation/goodbyes.js'
@@ -153,14 +152,6 @@ describe('[M8] leave()', () => {
     await story.settle(founder.page.room.leave(), 6_000)
     founder.reload()
     await write(story, founder)
-  })
-
-  it('gives up the vote beside a leader of wire 5, which takes no request to close a session', async () => {
-    const abilities = ({ browserId }: { browserId: string }) =>
-      browserId === 'a' ? { protocol: [protocol[0]] as const } : {}
-    const { story, leader, others } = await gather('old leader', [1, 1, 1], { surgery: { abilities } })
-    await story.settle(Promise.all(others.map((tab) => tab.page.room.leave())), 500)
-    await write(story, leader)
   })
 })
 

@@ -1,7 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import type { Abilities } from '../../src/host/wire/abilities.js'
-import type { Self } from '../../src/host/wire/peers.js'
-import { protocol } from '../../src/host/wire/versions.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { Story } from './story.js'
 
@@ -109,22 +106,5 @@ describe('presence', () => {
     }
     expect(viewer.page.room.presence.current.get(mover.page.peerId)).toBe(119)
     expect((await framesOf()) - before, 'frames in 10 s; an awake room sends hundreds').toBeLessThan(30)
-  })
-
-  it('is shared with a member that speaks the protocol of the previous release', async () => {
-    const released: Partial<Abilities> = { protocol: [protocol[0]] }
-    const old = new Set<string>()
-    const surgery = { abilities: ({ browserId }: Self) => (old.has(browserId) ? released : {}) }
-    const story = new Story('released', { ...abroad, surgery })
-    const browser = story.sim.createBrowser()
-    old.add(browser.id)
-    const member = story.sim.openTab(browser)
-    await story.until(() => member.page.room.status === 'ready')
-    const tabs = [member, ...(await story.open(1, 1))]
-    const states = declareAll(tabs, (i) => i)
-    await allSee(story, tabs, states, tabs)
-    const { refused } = await story.settle(member.page.room.metrics())
-    expect(Object.values(refused).every((count) => count === 0)).toBe(true)
-    expect(member.page.room.status).toBe('ready')
   })
 })

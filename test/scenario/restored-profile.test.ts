@@ -1,7 +1,6 @@
 /** A browser's profile is restored from a backup, or copied to another device. */
 import { describe, expect, it } from 'vitest'
 import type { ComityError } from '../../src/client/errors.js'
-import { protocol, rangeOf } from '../../src/host/wire/versions.js'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { isThorough } from '../thorough.js'
@@ -136,16 +135,6 @@ describe('[N10] a restored profile', () => {
     restored.crash()
     restored.reload()
     await expectMerged(restored)
-  })
-
-  it('of release 0.7.0 is refused, by an error that names it', async () => {
-    const team = new Team('older')
-    const [bob, ann] = [await team.visit(), await team.visit()]
-    const hello = { type: 'hello', speaks: rangeOf(protocol), browserId: 'b', canApply: 6, roomVersion: 1 } as const
-    const head = { version: 0, fromIncarnation: { counter: 1, nonce: 'copied' } }
-    team.say(ann, bob, [{ ...hello, founded: true, joined: false, resident: false }], head)
-    await team.until(() => team.errors.length > 0)
-    expect(team.errors).toMatchObject([{ name: 'RoomAuthError', reason: 'identity', peerId: ann.page.peerId }])
   })
 })
 

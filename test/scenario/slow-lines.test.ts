@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
 import type { Progress } from '../../src/contract/messages.js'
-import { type Protocol, protocol } from '../../src/host/wire/versions.js'
 import { defaultLimits, defaultSettings } from '../../src/machine/settings.js'
 import { fairWeather } from '../../src/simulation/doubles/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
@@ -14,7 +13,6 @@ const bytes = values * valueBytes
 /** The newcomer's line, kbit/s. */
 const slow = 1_000
 const lineMs = (8 * bytes) / slow
-const released: Protocol = [protocol[0]]
 
 function fill(story: Story, { page: { room } }: SimTab, kind: Kind, prefix = 'v'): Promise<unknown> {
   const writes = Array.from({ length: values }, (_, i) => {
@@ -35,20 +33,17 @@ function alarmsOf(tabs: readonly SimTab[]): string[] {
   return alarms
 }
 
-/** Fills a room, and lets a newcomer with a slow line and that protocol begin to load it. */
-async function arrive(kind: Kind, { speaks = protocol, browsers = [1, 1], delay = 20 } = {}) {
-  let spoken = protocol
+/** Fills a room, and lets a newcomer with a slow line begin to load it. */
+async function arrive(kind: Kind, { browsers = [1, 1], delay = 20 } = {}) {
   const story = new Story(`slow line, ${kind}`, {
     registrar: true,
     weather: { ...fairWeather, remoteDelay: delay },
     settings: { ...defaultSettings, limits: { ...defaultLimits, snapshotEvery: 300 } },
-    surgery: { abilities: () => ({ protocol: spoken }) },
   })
   const tabs = await story.open(...browsers)
   const leader = story.leaderOf(tabs)
   await fill(story, leader, kind)
   await story.pass(8_000)
-  spoken = speaks
   const browser = story.sim.createBrowser()
   story.sim.ether.narrow(browser.id, slow)
   const whileWaiting: Progress[] = []
@@ -82,10 +77,6 @@ describe('a newcomer on a slow line', () => {
     expect(loaded.at(-1)).toBe(events.at(-1)?.total)
     expect(Math.abs((loaded.at(-1) ?? 0) / bytes - 1)).toBeLessThan(0.1)
     if (kind !== 'variables') expect(whileWaiting.length).toBeGreaterThan(2)
-  })
-
-  it.each(kinds)('gets %s though it speaks the released protocol', async (kind) => {
-    await (await arrive(kind, { speaks: released })).finish()
   })
 
   it.each(kinds)('gets %s though its links break halfway', async (kind) => {

@@ -1,7 +1,6 @@
 /** `store.update` among browsers at different distances from their leader. */
 import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
-import { protocol } from '../../src/host/wire/versions.js'
 import { LimitExceededError, OutcomeUnknownError, type Store, UpdateRefusedError } from '../../src/index.js'
 import { defaultSettings } from '../../src/machine/settings.js'
 import type { SimTab } from '../../src/simulation/tab.js'
@@ -91,12 +90,10 @@ describe('with a copy that is out of date', () => {
 
 describe('with contention', () => {
   it.each([
-    ['250 ms away', 250, {}],
-    ['3 s away', 3_000, {}],
-    ['beside a leader of wire 5 and machine 4', 250, { protocol: [protocol[0]] as const, canApply: 4 }],
-  ])('a page %s is not starved by two near ones', async (_, distance, old) => {
-    const abilities = ({ browserId }: { browserId: string }) => (browserId === 'a' ? old : {})
-    const { story, leader, near, far, stored } = await nearAndFar('starving', distance, { surgery: { abilities } })
+    ['250 ms away', 250],
+    ['3 s away', 3_000],
+  ])('a page %s is not starved by two near ones', async (_, distance) => {
+    const { story, leader, near, far, stored } = await nearAndFar('starving', distance)
     for (const tab of [leader, near])
       for (const disk of tab.browser.disks.values()) disk.condition.writeMs = distance / 20
     const loops = [keepUpdating(story, near), keepUpdating(story, leader)]

@@ -7,7 +7,7 @@ import { baseVersion, machineVersion, versionNeeded } from '../../src/machine/ve
 import { readByte, readTime, writeByte, writeTime } from '../../src/shared/bytes.js'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isBefore, isDue, type Release, releases, releasesFrom } from '../released/builds.js'
+import { isBefore, type Release, releases } from '../released/builds.js'
 import { Story, withLease } from './story.js'
 
 const lease = 5_000
@@ -138,7 +138,7 @@ describe('[F1] neighbouring versions', () => {
       const ready = story.watch(late.page.room.ready)
       await story.until(() => late.page.room.status === 'failed', 10_000, 'a typed end')
       expect(late.page.room.error).toMatchObject({ name: 'IncompatiblePeerError', code: 'incompatible-peer' })
-      expect(late.page.room.error?.message).toMatch(/version 5 to 7, .* 8|version 8, .* 5 to 7/)
+      expect(late.page.room.error?.message).toMatch(/version 7, .* 8|version 8, .* 7/)
       expect(ready.error).toBe(late.page.room.error)
       for (const codes of told) expect(codes).toEqual(['incompatible-peer'])
       expect(tabs.map(({ page }) => page.room.status)).toEqual(['ready', 'ready'])
@@ -186,7 +186,10 @@ function codeOf(release: Release): Partial<Abilities> {
 }
 
 describe('[F1] earlier releases', () => {
-  describe.each(['0.1.0', '0.2.0'] as const)('a peer of %s', (release) => {
+  const refused = { name: 'IncompatiblePeerError' }
+  const old = codeOf('0.12.0')
+
+  describe.each(['0.2.0', '0.4.0', '0.12.0'] as const)('a peer of %s', (release) => {
     it.each([
       ['joins a room of today', {}, codeOf(release)],
       ['has a room that a peer of today joins', codeOf(release), {}],
@@ -197,15 +200,15 @@ describe('[F1] earlier releases', () => {
       const told = tabs.map(errorsOf)
       const late = codes.openTab(story, comes)
       await story.until(() => late.page.room.status === 'failed', 10_000, 'a typed end')
-      expect(late.page.room.error).toMatchObject({
-        name: 'IncompatiblePeerError',
-        message: expect.stringContaining('5 to 7'),
-      })
+      expect(late.page.room.error).toMatchObject(refused)
       expect(told).toEqual([['incompatible-peer'], ['incompatible-peer']])
       await lockEach(story, tabs)
     })
+  })
 
-    it('has a room whose pages reload one after the other: it has its data, and its machine rises', async () => {
+  it.each(['0.2.0', '0.12.0'] as const)(
+    'the pages of a room of %s reload one after the other: it has its data, and its machine rises',
+    async (release) => {
       const codes = new Codes()
       const story = new Story(`update from ${release}`, codes.options)
       const tabs = await codes.open(story, codeOf(release), codeOf(release), codeOf(release))
@@ -219,28 +222,53 @@ describe('[F1] earlier releases', () => {
       await story.until(() => tabs.every(({ page }) => page.room.status === 'ready'), 4 * lease, 'all are back')
       await story.until(() => story.sim.leader?.host.machine.version === baseVersion, 4 * lease, 'the machine raised')
       for (const tab of tabs) expect(await story.settle(tab.page.room.counter('pages').add(0))).toBe(3)
-    })
-  })
-
-  it.each(releasesFrom('0.3.0').filter((release) => release === '0.3.0' || isDue(release)))(
-    'peers of %s and of today share a room, also after its older founder has closed',
-    async (release) => {
-      const codes = new Codes()
-      const story = new Story(`beside ${release}`, codes.options)
-      const tabs = await codes.open(story, codeOf(release), {}, {}, codeOf(release))
-      await lockEach(story, tabs)
-      tabs.shift()?.close()
-      await lockEach(story, tabs)
-      for (const tab of tabs) {
-        const { refused } = await story.settle(tab.page.room.metrics())
-        expect([refused.malformed, refused.version]).toEqual([0, 0])
-      }
     },
   )
+
+  it('a page that reaches a member but cannot speak with the leader fails', async () => {
+    const codes = new Codes()
+    const story = new Story('old leader', codes.options)
+    const wide = { protocol: [...protocol, new Next()] as const }
+    const tabs = await codes.open(story, {}, wide)
+    const late = codes.openTab(story, { protocol: [new Next()] })
+    await story.until(() => late.page.room.status === 'failed', 30_000, 'a typed end')
+    expect(late.page.room.error).toMatchObject(refused)
+    await lockEach(story, tabs)
+  })
+
+  it('a page that needs the vote of an older page fails, also if that one waits too', async () => {
+    const codes = new Codes()
+    const story = new Story('both wait', codes.options)
+    const tabs = await codes.open(story, old, old, old)
+    const [ann, ben] = tabs as [SimTab, SimTab]
+    for (const tab of tabs) tab.crash()
+    codes.install(ann.browser, {})
+    for (const tab of [ann, ben]) tab.reload()
+    await story.until(() => ann.page.room.status === 'failed', 30_000, 'a typed end')
+    expect(ann.page.room.error).toMatchObject(refused)
+  })
+
+  it('an older page that returns with another history fails, and the room keeps its own', async () => {
+    const codes = new Codes()
+    const story = new Story('other history', codes.options)
+    const tabs = await codes.open(story, old, old, old)
+    const [ann, ben] = tabs as [SimTab, SimTab]
+    for (const tab of tabs) tab.crash()
+    codes.install(ann.browser, {})
+    ann.browser.joinOptions = { partition: 'continue', continueAfter: 2_000 }
+    ann.reload()
+    await story.settle(ann.page.room.store.set('k', 1), 60_000)
+    const told = errorsOf(ann)
+    ben.reload()
+    await story.until(() => ben.page.room.status === 'failed', 15_000, 'a typed end')
+    expect([ben.page.room.error?.name, told]).toEqual([refused.name, ['incompatible-peer']])
+    expect((await story.settle(ann.page.room.store.get('k')))?.value).toBe(1)
+  })
 })
 
 const next = machineVersion + 1
 
+const wide = { merge: 'store' } as const
 const swapNeedsNext: Partial<Abilities> = {
   canApply: next,
   versionNeeded: (command) => (command.type === 'store.compareAndSet' ? next : versionNeeded(command)),
@@ -255,20 +283,20 @@ describe('[F5] the version of the machine', () => {
     const tabs = await codes.open(story, {}, swapNeedsNext, swapNeedsNext, swapNeedsNext)
     const [old, other] = tabs
     if (!old || !other) throw new Error('four tabs')
-    const early = story.watch(other.page.room.store.compareAndSet('k', { revision: 0 }, 1))
+    const early = story.watch(other.page.room.store.compareAndSet('k', { revision: 0 }, 1, wide))
     await story.until(() => early.at !== null)
     expect(early.error).toMatchObject({ code: 'incompatible-peer' })
     await story.settle(other.page.room.store.set('k', 1))
     // A member that is away still counts: it may return with its old code.
     old.crash()
     await story.pass(lease / 2)
-    const meanwhile = story.watch(other.page.room.store.compareAndSet('k', { revision: 0 }, 1))
+    const meanwhile = story.watch(other.page.room.store.compareAndSet('k', { revision: 0 }, 1, wide))
     await story.until(() => meanwhile.at !== null)
     expect(meanwhile.error).toMatchObject({ code: 'incompatible-peer' })
     await story.until(() => other.page.room.members.current.length === 3, 4 * lease, 'the older one removed')
     expect(versionOf(story)).toBe(baseVersion)
     const { revision = 0 } = (await story.settle(other.page.room.store.get('k'))) ?? {}
-    expect(await story.settle(other.page.room.store.compareAndSet('k', { revision }, 2))).toBe(true)
+    expect(await story.settle(other.page.room.store.compareAndSet('k', { revision }, 2, wide))).toBe(true)
     expect((await story.settle(other.page.room.metrics())).machineVersion).toBe(next)
     // From then on old code cannot join, with or without data on its disk.
     old.reload()
@@ -285,127 +313,35 @@ describe('[F5] the version of the machine', () => {
     await lockEach(story, tabs)
   })
 
-  it('rises while an updated member is there, after each has reloaded', async () => {
-    const codes = new Codes()
-    const story = new Story('updated', codes.options)
-    const older = { canApply: baseVersion - 1 }
-    const tabs = await codes.open(story, older, older, older)
-    for (const tab of tabs) {
-      expect(versionOf(story)).toBe(older.canApply)
-      codes.install(tab.browser, {})
-      tab.reload()
-      await story.until(() => tab.page.room.status === 'ready', 15_000, `${tab.name} ready`)
-    }
-    await story.until(() => versionOf(story) === baseVersion, 2 * lease, 'the machine raised')
-    await lockEach(story, tabs)
-  })
-
-  it('stays while an older member is away and not yet removed, so that it can return', async () => {
-    const codes = new Codes()
-    const story = new Story('older and away', codes.options)
-    const older = { canApply: baseVersion - 1 }
-    const [old, ...others] = (await codes.open(story, older, {}, {})) as [SimTab, SimTab, SimTab]
-    old.crash()
-    await story.pass(lease / 2)
-    await lockEach(story, others)
-    expect(versionOf(story)).toBe(older.canApply)
-    old.reload()
-    await story.until(() => old.page.room.status === 'ready', 15_000, 'the older one back')
-    old.crash()
-    await story.until(() => versionOf(story) === baseVersion, 3 * lease, 'the rise after its removal')
-    old.reload()
-    await story.until(() => old.page.room.status === 'failed', 15_000, 'a typed end')
-    expect(old.page.room.error).toMatchObject({ name: 'IncompatiblePeerError' })
-  })
-
-  it("refuses merge: 'keys' by name beside a page of 0.8.0", async () => {
-    const codes = new Codes()
-    const story = new Story('narrow', codes.options)
-    await codes.open(story, {}, codeOf('0.8.0'))
-    const browser = story.sim.createBrowser()
-    browser.joinOptions = { merge: 'keys' }
-    const { room } = story.sim.openTab(browser).page
-    await expect(story.settle(room.store.update('k', () => 1))).rejects.toMatchObject({
-      name: 'IncompatiblePeerError',
-      message: expect.stringMatching(/^merge: 'keys' needs machine version 7, .* earlier release/),
-    })
-    expect(await story.settle(room.store.compareAndSet('k', { revision: 0 }, 1, { merge: 'store' }))).toBe(true)
-  })
-
-  it('admits a page of 0.3.0 until a page names its user, and refuses that user beside such a page', async () => {
-    const codes = new Codes()
-    const story = new Story('on demand', codes.options)
-    const [first, second, old] = await codes.open(story, {}, {}, codeOf('0.3.0'))
-    if (!first || !second || !old) throw new Error('three tabs')
-    const browser = story.sim.createBrowser()
-    browser.joinOptions = { user: 'ada' }
-    const named = story.sim.openTab(browser)
-    await story.until(() => named.page.room.status === 'failed', 10_000, 'a typed end')
-    expect(named.page.room.error).toMatchObject({
-      name: 'IncompatiblePeerError',
-      message: expect.stringMatching(/^options.user needs .* earlier release/),
-    })
-    for (const { room } of [first.page, second.page]) {
-      await story.settle(room.ballots.respond('k', () => ({ vote: 'accept' })))
-      for (const call of [
-        () => room.barrier('b', { parties: 1, count: 'users' }).join(),
-        () => room.barrier('b', { parties: 1, timeout: Infinity }).wait(),
-        () => room.barrier('b', { parties: 1 }).wait({ value: 1 }),
-        () => room.ballots.propose('k', 1, { count: 'users' }),
+  it.each(['0.2.0', '0.3.0', '0.8.0', '0.12.0'] as const)(
+    'is the newest for the first calls in a stored room of %s, while a member is away',
+    async (release) => {
+      const codes = new Codes()
+      const story = new Story(`stored by ${release}`, codes.options)
+      const tabs = await codes.open(story, codeOf(release), codeOf(release), codeOf(release))
+      expect(versionOf(story)).toBe(releases[release].machineVersion)
+      for (const tab of tabs) tab.crash()
+      const [away, ...back] = tabs as [SimTab, SimTab, SimTab]
+      for (const tab of back) {
+        codes.install(tab.browser, {})
+        tab.reload()
+      }
+      const calls = back.map(({ name, page: { room } }) =>
+        Promise.all([
+          room.store.compareAndSet(name, { revision: 0 }, 1, { merge: 'keys' }),
+          room.barrier('b', { parties: 2, timeout: Infinity }).wait(),
+        ]),
+      )
+      expect(await story.settle(Promise.all(calls))).toMatchObject([
+        [true, {}],
+        [true, {}],
       ])
-        await expect(story.settle<unknown>(call())).rejects.toThrow(/needs machine version 5, .* earlier release/)
-    }
-    await lockEach(story, [first, second, old])
-    old.close()
-    await story.until(() => first.page.room.members.current.length === 2, 4 * lease, 'the older one removed')
-    expect(versionOf(story)).toBe(baseVersion)
-    named.reload()
-    await story.until(() => first.page.room.members.current.some(({ user }) => user === 'ada'), 10_000, 'ada')
-    expect(versionOf(story)).toBe(releases['0.4.0'].machineVersion)
-  })
-
-  it('keeps the place of a user who reloads only once no page of 0.4.0 is left, and refuses no call before', async () => {
-    const codes = new Codes()
-    const story = new Story('kept places', codes.options)
-    const [first, second, old] = (await codes.open(story, {}, {}, codeOf('0.4.0'))) as [SimTab, SimTab, SimTab]
-    const roundOf = ({ page }: SimTab) => page.room.barrier('round', { parties: 1, count: 'users' })
-    await story.settle(roundOf(first).join())
-    await story.settle(roundOf(second).join())
-    const earlier = story.watch(roundOf(first).wait())
-    second.reload()
-    await story.pass(3_000)
-    expect([earlier.value?.arrived.length, versionOf(story)]).toEqual([1, releases['0.4.0'].machineVersion])
-    old.close()
-    await story.until(() => first.page.room.members.current.length === 2, 4 * lease, 'the older one removed')
-    await story.settle(roundOf(second).join())
-    const later = roundOf(first).wait()
-    second.reload()
-    await story.pass(3_000)
-    await story.settle(roundOf(second).wait())
-    expect((await story.settle(later)).arrived).toHaveLength(2)
-  })
-
-  it('admits a page of 0.5.0 after a barrier has counted users', async () => {
-    const codes = new Codes()
-    const story = new Story('counted, then 0.5.0', codes.options)
-    const [first] = (await codes.open(story, {})) as [SimTab]
-    await story.settle(first.page.room.barrier('round', { parties: 1, count: 'users' }).wait())
-    const tabs = await codes.open(story, codeOf('0.5.0'))
-    expect(versionOf(story)).toBe(releases['0.5.0'].machineVersion)
-    await lockEach(story, [first, ...tabs])
-  })
-
-  it('admits a page of 0.4.0 after a page has named its user', async () => {
-    const codes = new Codes()
-    const story = new Story('named, then 0.4.0', codes.options)
-    const browser = story.sim.createBrowser()
-    browser.joinOptions = { user: 'ada' }
-    const named = story.sim.openTab(browser)
-    await story.until(() => named.page.room.status === 'ready', 10_000, 'ada ready')
-    const tabs = await codes.open(story, codeOf('0.4.0'))
-    expect(versionOf(story)).toBe(releases['0.4.0'].machineVersion)
-    await lockEach(story, [named, ...tabs])
-  })
+      expect(versionOf(story)).toBe(baseVersion)
+      away.reload()
+      await story.until(() => away.page.room.status === 'failed', 15_000, 'a typed end')
+      expect(away.page.room.error).toMatchObject({ name: 'IncompatiblePeerError' })
+    },
+  )
 
   it.each([
     ['an entry', 1_000],
@@ -418,7 +354,7 @@ describe('[F5] the version of the machine', () => {
       const story = new Story(`downgrade ${every}`, base)
       const [tab] = await codes.open(story, swapNeedsNext)
       if (!tab) throw new Error('a tab')
-      await story.settle(tab.page.room.store.compareAndSet('k', { revision: 0 }, 'first'))
+      await story.settle(tab.page.room.store.compareAndSet('k', { revision: 0 }, 'first', wide))
       for (let i = 0; i < 8; i++) await story.settle(tab.page.room.store.set('k', i))
       await story.pass(1_000)
       tab.close()

@@ -1,6 +1,5 @@
 /** What a page learns of its writes when its session ends before their answers come (S2). */
 import { describe, expect, it } from 'vitest'
-import { protocol } from '../../src/host/wire/versions.js'
 import { OutcomeUnknownError, type Room, RoomLeftError, StaleFenceError } from '../../src/index.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
@@ -196,24 +195,14 @@ describe('[S2] a write whose session has ended', () => {
     expect([add.value, await story.settle(ann.page.room.counter('count').add(0))]).toEqual([1, 1])
   })
 
-  it.each([
-    ['no peer remembers the session', {}, true],
-    [
-      'the other peers speak wire 6',
-      { surgery: { abilities: () => ({ protocol: [protocol[0], protocol[1]] }) } },
-      false,
-    ],
-  ] as const)('has an unknown outcome if %s, and later writes go on', async (_what, options, reloads) => {
-    const { story, ann, ben, cy, cutOff, heal, writeMuch } = await roomOfThree(
-      'forgotten',
-      options as Partial<SimulationOptions>,
-    )
+  it('has an unknown outcome if no peer remembers the session, and later writes go on', async () => {
+    const { story, ann, ben, cy, cutOff, heal, writeMuch } = await roomOfThree('forgotten')
     const add = story.watch(cy.page.room.counter('count').add())
     await story.pass(0.6 * roundTrip)
     cutOff()
     await story.pass(3 * lease)
     await writeMuch()
-    for (const tab of reloads ? [ann, ben] : []) {
+    for (const tab of [ann, ben]) {
       tab.reload()
       await story.until(() => tab.page.room.status === 'ready')
     }

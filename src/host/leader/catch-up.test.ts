@@ -4,7 +4,7 @@ import { CatchUp } from './catch-up.js'
 
 function progressOf(change: Partial<ProgressStatus>): ProgressStatus {
   const { peerId, matchIndex } = { peerId: 'l', matchIndex: 100 }
-  const progress = { peerId, matchIndex, nextIndex: 101, active: true, round: 1, inReserve: false, snapshot: null }
+  const progress = { peerId, matchIndex, nextIndex: 101, active: true, round: 1, snapshot: null }
   return { ...progress, state: 'replicate', ...change }
 }
 

@@ -40,6 +40,7 @@ const kinds = () =>
 
 beforeEach(() => {
   context = new TestContext()
+  context.script.raise()
   events = []
   results = []
   pendingMax = 1_000
@@ -485,14 +486,14 @@ describe('[S10] a snapshot', () => {
 describe('[F5] a command of a later version than the room has', () => {
   const add: Command = { type: 'counter.add', name: 'a', by: 1 }
 
-  it('is refused by this host, and the session goes on', () => {
+  it('is refused by the machine, and the session goes on', () => {
     const needs = context.abilities.versionNeeded
-    context.abilities = { ...context.abilities, versionNeeded: (command) => (command === add ? 4 : needs(command)) }
+    context.abilities = { ...context.abilities, versionNeeded: (command) => (command === add ? 9 : needs(command)) }
     opened()
     session.submit(add, { settle })
     session.submit(set('a'), { settle })
-    expect(kinds()).toEqual(['incompatible-peer'])
-    expect(numbers(context.taken())).toEqual([1])
+    commit()
+    expect(kinds()).toEqual(['incompatible-peer', 'store.set'])
   })
 
   it('waits while there is no session, since the machine may be behind the room', () => {

@@ -17,7 +17,7 @@ export interface Abilities {
 
 export const productAbilities: Abilities = { protocol, canApply: machineVersion, versionNeeded }
 
-/** The version of the machine in a room that this code founds. */
+/** The version of the machine in a room that this code founds or leads, and the least that it asks of a peer. */
 export function foundingVersion({ canApply }: Pick<Abilities, 'canApply'>): number {
   return Math.min(canApply, baseVersion)
 }

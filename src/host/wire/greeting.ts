@@ -61,10 +61,7 @@ export interface HelloItem {
   readonly resident: boolean
   /** The highest version of the machine that the sender can apply (F5). */
   readonly canApply: number
-  /**
-   * The version of the room's machine, as far as the sender has applied the log (F5). The first is
-   * 1.
-   */
+  /** The version of the room's machine, as far as the sender has applied the log, and at least its `baseVersion` (F5). */
   readonly roomVersion: number
   /** The newest life of the receiver's identity that the sender knows, or null (N10). Releases up to 0.7.0 lack the field. */
   readonly knownLife?: Incarnation | null

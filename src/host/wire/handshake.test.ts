@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { emptyConfiguration } from '../../raft/entry.js'
 import { readByte, writeByte } from '../../shared/bytes.js'
+import { keeperIdOf } from '../../shared/keeper.js'
 import type { Abilities } from './abilities.js'
 import { emptyHeadCache, encodeFrame, type Item } from './frame.js'
 import { Peers, type PeersListener } from './peers.js'
@@ -8,9 +9,11 @@ import { frameOfBob, hello, life, lineage, ping, self, setUp, TestLink } from '.
 import { type Dialect, type Protocol, protocol } from './versions.js'
 
 describe('[F2] incarnations', () => {
+  // A page is told of its newer life instead, and returns under a new id (N10).
+  const ofKeeper = { ...hello, browserId: keeperIdOf('disk') }
   const meet = (ann: ReturnType<typeof setUp>, incarnation = life(1)) => {
     const link = ann.up(new TestLink('bob', 'memory', `${incarnation.counter}`))
-    ann.peers.receive(link, encodeFrame(frameOfBob({ fromIncarnation: incarnation, items: [hello] })))
+    ann.peers.receive(link, encodeFrame(frameOfBob({ fromIncarnation: incarnation, items: [ofKeeper] })))
     return link
   }
 
@@ -78,7 +81,7 @@ const six: Dialect = {
   },
   readItem: (reader, from, to) => (readByte(reader) === 200 ? wave : protocol[0].readItem(reader, from, to)),
 }
-const five: Dialect = { ...protocol[0], knows: (item) => item !== wave }
+const five: Dialect = { ...protocol[0], version: 5, knows: (item) => item !== wave }
 const spoken = (...dialects: Protocol) => ({ protocol: dialects })
 
 describe('[F1] versions', () => {
@@ -128,12 +131,12 @@ describe('[F1] versions', () => {
     cid.up(link)
     const speaks = { oldest: 3, newest: 4 }
     cid.receive(link, encodeFrame(frameOfBob({ to: 'cid', toIncarnation: null, items: [{ ...hello, speaks }] })))
-    expect(told).toEqual(['it speaks protocol version 3 to 4, and this peer 5 to 7'])
+    expect(told).toEqual(['it speaks protocol version 3 to 4, and this peer 7'])
   })
 
   it('a frame of another version than agreed is dropped', () => {
     const { ann, ab } = meet(spoken(five, six), spoken(five, six))
-    expect(ann.peers.receive(ab, encodeFrame(frameOfBob({ version: 5 })))).toBeNull()
+    expect(ann.peers.receive(ab, encodeFrame(frameOfBob({ version: 5 }), emptyHeadCache(), [five, six]))).toBeNull()
     expect(ann.counts).toEqual(['stale'])
     const version = 6
     const bytes = encodeFrame(frameOfBob({ version }), emptyHeadCache(), [five, six])
@@ -149,16 +152,16 @@ describe('[F1] versions', () => {
   })
 
   it('[F5] a peer that cannot apply the entries of the room is refused on both sides, as soon as the version rises', () => {
-    const [ann, bob] = [setUp(self('ann'), lineage, { canApply: 2 }), setUp(self('bob'), lineage, { canApply: 1 })]
-    ann.peers.setRoomVersion(2)
+    const [ann, bob] = [setUp(self('ann'), lineage, { canApply: 9 }), setUp(self('bob'), lineage, { canApply: 8 })]
+    ann.peers.setRoomVersion(9)
     const [ab, ba] = [ann.up(new TestLink('bob')), bob.up(new TestLink('ann'))]
     for (const { data } of ab.sent.splice(0)) bob.peers.receive(ba, data)
     for (const { data } of ba.sent.splice(0)) ann.peers.receive(ab, data)
     expect([ann.heard, bob.heard]).toEqual([['refused bob version'], ['refused ann version']])
-    const met = meet({ canApply: 2 }, { canApply: 1 })
-    expect(met.ann.peers.peer('bob')?.canApply).toBe(1)
+    const met = meet({ canApply: 9 }, { canApply: 8 })
+    expect(met.ann.peers.peer('bob')?.canApply).toBe(8)
     met.ann.heard.length = 0
-    met.ann.peers.setRoomVersion(2)
+    met.ann.peers.setRoomVersion(9)
     expect(met.ann.heard).toEqual(['refused bob version', 'unreachable bob local'])
     met.carry()
     expect(met.bob.heard).toContain('refused ann version')

@@ -5,7 +5,7 @@
 import type { RefusalReason } from '../../contract/messages.js'
 import type { Configuration, Incarnation, PeerId } from '../../raft/entry.js'
 import type { Lineage } from '../../storage/storage.js'
-import type { Abilities } from './abilities.js'
+import { type Abilities, foundingVersion } from './abilities.js'
 import { type Frame, sameIncarnation, sameLineage } from './frame.js'
 import type { HelloItem } from './greeting.js'
 import type { Peer, Self } from './peer.js'
@@ -34,8 +34,8 @@ export class Handshake {
   lineage: Lineage | null
   /** This host has heard the room's leader in this life. */
   joined = false
-  /** The version of the room's machine (F5). */
-  roomVersion = 1
+  /** The machine version that a peer has to support: that of the room, and at least `baseVersion` (F5). */
+  roomVersion: number
   /** The life of a peer's last session. The machine also knows that of a peer that is no member any more. */
   recordedLife: (peerId: PeerId) => Incarnation | undefined = () => undefined
 
@@ -43,6 +43,7 @@ export class Handshake {
     this.#self = self
     this.lineage = lineage
     this.#abilities = abilities
+    this.roomVersion = foundingVersion(abilities)
     this.speaks = rangeOf(abilities.protocol)
   }
 
@@ -82,12 +83,18 @@ export class Handshake {
   problemWith(frame: Frame, hello: HelloItem): Problem | null {
     const { speaks } = hello
     if (agreedVersion(this.speaks, speaks) === null) return this.cannotSpeak(speaks)
+    if (this.isOutdated(hello)) return this.cannotFollow(hello)
     if (!this.#isPlausible(frame.from, frame.fromIncarnation)) {
       const message = `its identity is outdated or used twice (life ${frame.fromIncarnation.counter})`
       return { reason: 'incarnation', message }
     }
     // Of two histories one ends first. Only then the version of the other one matters.
     return this.isOtherHistory(frame.lineage) ? null : this.#machineProblem(hello)
+  }
+
+  /** True for a peer below `baseVersion`. It is refused in any history (F5). */
+  isOutdated({ canApply }: HelloItem): boolean {
+    return canApply < foundingVersion(this.#abilities)
   }
 
   cannotSpeak(theirs: VersionRange): Problem {

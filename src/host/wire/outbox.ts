@@ -125,7 +125,8 @@ export class FrameOutbox {
     const to = connection.link.peerId
     const toIncarnation = (connection.peer ?? connection.stranger)?.incarnation ?? null
     const hello = { ...this.#handshake.hello(), knownLife: connection.knownLife ?? null, standing }
-    this.#transmit(connection, 'control', this.#frame(greetingVersion, to, toIncarnation, [hello]))
+    const frame = this.#frame(greetingVersion, to, toIncarnation, [hello])
+    this.#transmit(connection, 'control', connection.isOutdated ? { ...frame, lineage: null } : frame)
   }
 
   /** A frame as the present link to that peer would carry it, for the page's testament (M1). */

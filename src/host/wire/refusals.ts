@@ -1,7 +1,7 @@
 /**
  * Counts refused peers and frames by reason, and decides what the page hears of them. A refused
  * peer tries again and again, and the page gets an error only now and then. Joining fails if this
- * host meets a member that it cannot speak with, and no other one.
+ * host meets a member that it cannot speak with, and reaches no leader.
  */
 import type { DropReason, RefusalReason } from '../../contract/messages.js'
 import type { PeerId } from '../../raft/entry.js'
@@ -25,6 +25,8 @@ const errorsKeptMax = 64
  * take as long to connect.
  */
 const joinFailsAfter = 5_000
+/** The same if other members are linked, or if the refused one has no leader either, ms. Several elections fit in. */
+const leaderlessFailsAfter = 20_000
 
 export class Refusals {
   readonly #counts: Record<DropReason, number> = {
@@ -38,6 +40,8 @@ export class Refusals {
   }
   readonly #reportedAt = new Map<string, Instant>()
   #incompatible: { readonly failure: Failure; readonly since: Instant } | null = null
+  /** The members that were refused for their version, and since when. */
+  readonly #members = new Map<PeerId, { readonly failure: Failure; readonly since: Instant }>()
 
   get counts(): Readonly<Record<DropReason, number>> {
     return { ...this.#counts }
@@ -47,10 +51,16 @@ export class Refusals {
     this.#counts[reason] += 1
   }
 
-  /** Records a refusal. Returns the error for the page, or null if the page has had it lately. */
-  report(refusal: Refusal, now: Instant): Failure | null {
+  /**
+   * Records a refusal. Returns the error for the page, or null if the page has had it lately.
+   * `isVoter`: that peer votes in this host's configuration.
+   */
+  report(refusal: Refusal, now: Instant, isVoter = false): Failure | null {
     const failure = failureOf(refusal)
     if (refusal.reason === 'version' && refusal.joined) this.#incompatible ??= { failure, since: now }
+    const isMember = refusal.reason === 'version' && (refusal.joined || isVoter)
+    if (isMember && !this.#members.has(refusal.peerId) && this.#members.size < errorsKeptMax)
+      this.#members.set(refusal.peerId, { failure, since: now })
     const key = `${refusal.reason} ${refusal.peerId}`
     const before = this.#reportedAt.get(key)
     if (before && elapsedAtLeast(before, now) < repeatErrorAfter) return null
@@ -68,6 +78,18 @@ export class Refusals {
   joinFailure(now: Instant): Failure | null {
     const known = this.#incompatible
     return known && elapsedAtLeast(known.since, now) >= joinFailsAfter ? known.failure : null
+  }
+
+  /**
+   * The same for a host that has met other members too, and still has no leader: a refused member leads, or its vote
+   * is needed. `isRefused`: whether that peer is still linked with the same code.
+   */
+  leaderlessFailure(now: Instant, isRefused: (peerId: PeerId) => boolean): Failure | null {
+    for (const [peerId, { failure, since }] of this.#members) {
+      if (!isRefused(peerId)) this.#members.delete(peerId)
+      else if (elapsedAtLeast(since, now) >= leaderlessFailsAfter) return failure
+    }
+    return null
   }
 }
 

@@ -1,6 +1,6 @@
-/** Most keys of a room with `largeStore`: with 256 bytes each they fill `storeBytesMax`. */
+/** Most keys of a room: with 256 bytes each they fill `storeBytesMax`. */
 export const largeStoreKeysMax = 65_536
-/** Most keys of a room below machine version `largeStoreSince`, where members of 0.8.0 have to give the same refusals. */
+/** Most keys of a room below machine version `largeStoreSince`. The entries of stored logs keep their refusals. */
 export const storeKeysMax = 4096
 /** The first machine version whose store takes `largeStoreKeysMax` keys. */
 export const largeStoreSince = 7
