@@ -106,7 +106,7 @@ export class VirtualMailbox {
     const page = this.network.page(name)
     const tab = { line: fastLine, isClosed: false }
     const box = mailbox(this.#storageOf(tab), { changes: this.#changes })
-    const options = { defaults: '2027-02', secret: this.#secret, signaling: '/signal', mailbox: box } as const
+    const options = { secret: this.#secret, signaling: '/signal', mailbox: box } as const
     const room = await this.done(page.join('work', options))
     await this.done(room.ready)
     const documents = new Map<string, Doc>()

@@ -4,7 +4,7 @@ import { mailbox, observeSaving } from 'comity/mailbox'
 
 const signaling = location.hash.slice(1)
 const secret = await createSecret('lone')
-const room = await join('lone', { defaults: '2027-02', secret, signaling, mailbox: mailbox(signaling) })
+const room = await join('lone', { secret, signaling, mailbox: mailbox(signaling) })
 await room.store.set('note', 'hello')
 observeSaving(room).subscribe(({ state }) => {
   document.title = state

@@ -13,7 +13,6 @@ const query = new URLSearchParams(location.hash.slice(1))
 const server = query.get('server') ?? ''
 const secret = await createSecret('typist')
 const room = await join('typist', {
-  defaults: '2027-02',
   secret,
   create: true,
   signaling: server,

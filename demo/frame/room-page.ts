@@ -86,9 +86,8 @@ export async function openRoomPage(content: Content): Promise<void> {
       state: self,
       ...(content.countsPeople && { user: userOf(self) }),
       until: 'local',
-      warnOfUnsaved: true,
       partition,
-      ...(hasServer && { defaults: '2027-02', mailbox: mailbox(signalingUrl) }),
+      ...(hasServer && { mailbox: mailbox(signalingUrl) }),
       onWaiting: (why) => status.wait(why),
     })
   } catch (error) {

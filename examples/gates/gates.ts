@@ -17,9 +17,9 @@ export interface Tally {
 /** A gate goes on alone after so much silence, ms: people in a line wait that long, and a hiccup of the Wi-Fi is shorter. */
 const continueAfter = 3_000
 
-/** Resolves without waiting for other gates. These defaults have `merge: 'keys'`, so only writes of the same key conflict in a merge. */
+/** Resolves without waiting for other gates. Only writes of the same key conflict in a merge. */
 export function joinVenue(name: string, signaling: string): Promise<Room> {
-  return join(name, { defaults: '2027-02', signaling, partition: 'continue', continueAfter })
+  return join(name, { signaling, until: 'local', partition: 'continue', continueAfter })
 }
 
 export class Gate {

@@ -33,7 +33,7 @@ const source = `
   async function enter(options) {
     const secret = location.hash.slice(1) || (await createSecret('notes'))
     location.hash = secret
-    const four = { defaults: '2027-02', secret, signaling: '/signal', mailbox: mailbox('/signal') }
+    const four = { secret, signaling: '/signal', mailbox: mailbox('/signal') }
     const room = await join('notes', { ...four, debug: log, ...options })
     const saving = observeSaving(room)
     saving.subscribe(({ state, error }) => note('work: ' + state + (error ? ', ' + error.reason : '')))

@@ -35,7 +35,7 @@ async function storeAppBytes(): Promise<number> {
 import { join } from ${builtModule('index.js')}
 import { mailbox } from ${builtModule('mailbox/index.js')}
 const secret = location.hash.slice(1)
-const room = await join('room', { defaults: '2027-02', secret, signaling: '/signal', mailbox: mailbox('/signal') })
+const room = await join('room', { secret, signaling: '/signal', mailbox: mailbox('/signal') })
 await room.store.set('key', 'value')
 `
   return weigh(loaded(await chunksOf(app), neverLoaded))

@@ -37,7 +37,7 @@ const source = `
     const create = !location.hash
     if (create) history.replaceState(null, '', '#' + (await createSecret('trip')))
     const secret = location.hash.slice(1)
-    const room = await join('trip', { defaults: '2027-02', secret, create, signaling, mailbox: mailbox(signaling) })
+    const room = await join('trip', { secret, create, signaling, mailbox: mailbox(signaling) })
     const [title, place] = [room.store.observe('title'), room.variable('place')]
     const game = replicate(room, 'chess', { initial, reduce })
     const note = (bare ? new Doc() : new ComityProvider(room, 'note', new Doc()).doc).getText()

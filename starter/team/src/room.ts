@@ -36,7 +36,6 @@ export async function openDocument(entry: Entry, user: Person, signal: AbortSign
     state: user.name,
     // This browser's copy opens at once, also offline.
     until: 'local',
-    warnOfUnsaved: true,
     signal,
   })
   if (signal.aborted) room.leave()

@@ -37,7 +37,7 @@ const unsent = {
       },
     })
     unsent.copies = copies
-    unsent.room = await join('trip', { defaults: '2027-02', signaling, secret, mailbox: storage, linger: 0 })
+    unsent.room = await join('trip', { signaling, secret, mailbox: storage, linger: 0 })
   },
   game: () => replicate(unsent.room, 'sum', rules),
   saving(): string {

@@ -8,7 +8,7 @@ export const withMailbox = { signalArgs: ['--mailbox', 'boxes'] } as const
 
 /** Resolves when both vote over a direct link. The first one leads. */
 export async function meet(room: string, homes: readonly [Home, Home]): Promise<[HomePage, HomePage]> {
-  const options = { defaults: '2027-02', secret: await createSecret(room), mailbox: '/signal' } as const
+  const options = { secret: await createSecret(room), mailbox: '/signal' } as const
   const pages = await Promise.all([homes[0].page(), homes[1].page()])
   for (const page of pages) await page.enter(room, { ...options, iceServers: [stun] })
   const areLinked = (): boolean =>

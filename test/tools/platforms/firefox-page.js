@@ -52,7 +52,7 @@ async function workTogether() {
 async function saveInMailbox() {
   step = 'saved'
   const [signaling, secret] = [query.get('signaling'), await createSecret('boxed')]
-  const options = { defaults: '2027-02', secret, signaling, mailbox: mailbox(signaling), iceServers: [] }
+  const options = { secret, signaling, mailbox: mailbox(signaling), iceServers: [] }
   const before = await hasUnsentWork('boxed', { secret })
   const room = await join('boxed', options)
   const { doc } = new ComityProvider(room, 'text', new Doc())
