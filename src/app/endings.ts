@@ -1,6 +1,7 @@
 /** The calls that end something: a link, a room, this browser's copy of it, or a person's name. */
-import { checkMembers, typeOf } from '../client/arguments.js'
+import { typeOf } from '../client/arguments.js'
 import { ComityError } from '../client/errors.js'
+import { optionsOf } from '../client/ignored-options.js'
 import type { Room } from '../client/room.js'
 import type { Door } from './door.js'
 import { type AnyRoom, checkOpened } from './opened.js'
@@ -43,7 +44,7 @@ export async function deleteRoom<P, S>(room: Room<P, S>): Promise<void> {
  * code `conflict` for another tab that has the room. It also rejects as `forget` does, and with `TypeError` for wrong arguments.
  */
 export async function forgetRoom<P, S>(room: Room<P, S>, options?: RemoveOptions): Promise<void> {
-  await checkOpened(room).forget(checkRemoval(options))
+  await checkOpened(room).forget(checkRemoval(options, 'forgetRoom()'))
 }
 
 /**
@@ -63,8 +64,8 @@ export async function removePerson<P, S>(room: Room<P, S>, user: string): Promis
       .delete()
 }
 
-export function checkRemoval(options: unknown): Removal {
-  const { acceptDataLoss = false } = checkMembers(options, 'options')
+export function checkRemoval(options: unknown, call: string): Removal {
+  const { acceptDataLoss = false } = optionsOf(options, call, 'acceptDataLoss')
   if (typeof acceptDataLoss !== 'boolean')
     throw new TypeError(`options.acceptDataLoss: expected a boolean, got ${typeOf(acceptDataLoss)}`)
   return acceptDataLoss ? { acceptDataLoss } : { ifSaved: true }

@@ -1,10 +1,11 @@
 import { expect, it, vi } from 'vitest'
 import { peerOf } from '../client/entry-peer.js'
+import type { PagePeer } from '../client/page/peer.js'
 import { forget, type Room, RoomLeftError } from '../index.js'
 import { observeMailbox } from '../mailbox/index.js'
-import { inviteLink, nameRoom, observePeople, observeSummary, openRoom } from './index.js'
+import { forgetRoom, inviteLink, nameRoom, observePeople, observeSummary, openRoom } from './index.js'
 import { listRooms } from './rooms.js'
-import { planVisits } from './test-window.js'
+import { blockedStorage, planVisits } from './test-window.js'
 
 it('two calls at once make one room with one bar, which goes with the last handle', async () => {
   const { load, done } = await planVisits()
@@ -21,6 +22,55 @@ it('two calls at once make one room with one bar, which goes with the last handl
   await done(forget('trip', { secret, ifSaved: true }))
 })
 
+it('after `forget` the next person at the browser has neither the room nor the name', async () => {
+  const { openAs, beAsked, storageOf, done } = await planVisits()
+  const ann = await openAs('Ann', 'library')
+  const [link, secret] = [inviteLink(ann.room), inviteLink(ann.room).slice(-40)]
+  ann.localStorage.setItem(`draft/${secret}`, "the app's own")
+  await ann.shows('Saved')
+  await done(ann.room.leave())
+  for (const _ of [1, 2]) await done(forget('trip', { secret, ifSaved: true }))
+  expect(storageOf('library').getItem(`draft/${secret}`)).toBe("the app's own")
+  ann.localStorage.removeItem(`draft/${secret}`)
+  expect(JSON.stringify([ann.localStorage, ann.sessionStorage, ann.location.href])).not.toMatch(
+    new RegExp(`${secret}|Ann`),
+  )
+  await ann.close()
+  const next = await beAsked('library')
+  expect(next.location.href).not.toContain(secret)
+  await next.close()
+  // With the link it is asked too, and is not taken for Ann.
+  expect((await beAsked('library', link)).texts('button')).toContain('Join')
+})
+
+it('`forget` also deletes a key that only the page has held', async () => {
+  const { open, done } = await planVisits()
+  const { room } = await open('ann', '/', {}, { localStorage: blockedStorage, sessionStorage: blockedStorage })
+  const secret = inviteLink(room).slice(-40)
+  await done(room.leave())
+  await done(forget('trip', { secret, acceptDataLoss: true }))
+  expect(inviteLink(await done(openRoom('trip')))).not.toContain(secret)
+})
+
+it('`forget` without the secret rejects, and the room stays', async () => {
+  const { open, done } = await planVisits()
+  const { room } = await open('ann')
+  await done(room.leave())
+  await expect(done(forget('trip', { acceptDataLoss: true }))).rejects.toThrow(/^options.secret: /)
+  expect(await listRooms('trip')).toHaveLength(1)
+})
+
+it('`forget` and `forgetRoom` refuse an unknown option, and delete nothing', async () => {
+  const { open, done } = await planVisits()
+  const { room } = await open('ann')
+  const secret = inviteLink(room).slice(-40)
+  await expect(done(forgetRoom(room, { force: true } as never))).rejects.toThrow(/^options.force: /)
+  await done(room.leave())
+  const options = { secret, acceptDataLoss: true, everywhere: true } as const
+  await expect(done(forget('trip', options))).rejects.toThrow(/^options.everywhere: /)
+  expect(await listRooms('trip')).toHaveLength(1)
+})
+
 it('only one room of a page has the address', async () => {
   const { open, done } = await planVisits()
   const { location } = await open('ann')
@@ -31,7 +81,7 @@ it('only one room of a page has the address', async () => {
 
 it("joins with a mailbox and the guide's defaults, unless the app says otherwise", async () => {
   const { open } = await planVisits()
-  const usual = await open('ann', '/', { secret: undefined as never, user: undefined })
+  const usual = await open('ann', '/', { user: undefined })
   await usual.shows('Saved')
   expect(usual.room.settings).toMatchObject({ hasSecret: true, reopens: true })
   const own = await open('ben', '/', { server: false, signaling: '/signal', user: 'ben', until: 'ready' })
@@ -45,7 +95,7 @@ it.each([
 ])('the first write of %s asks the browser to keep the storage, once', async (_title, write) => {
   const { open, done } = await planVisits()
   const { room, shows } = await open('ann')
-  const persist = vi.spyOn(peerOf(room).platform.siteStorage, 'persist')
+  const persist = vi.spyOn(peerOf(room) as PagePeer, 'persist')
   await shows('Saved')
   expect(persist).not.toHaveBeenCalled()
   await done<unknown>(write(room))
@@ -57,7 +107,7 @@ it('a write does not ask a browser that would show a prompt', async () => {
   const { open, done } = await planVisits()
   vi.stubGlobal('CSS', { supports: (condition: string) => condition.startsWith('-moz-') })
   const { room } = await open('ann')
-  const persist = vi.spyOn(peerOf(room).platform.siteStorage, 'persist')
+  const persist = vi.spyOn(peerOf(room) as PagePeer, 'persist')
   await done(room.store.set('milk', 1))
   expect(persist).not.toHaveBeenCalled()
 })
@@ -94,13 +144,17 @@ it.each([
   [{ words: { safed: 'x' } }, /^options.words.safed: /],
   [{ words: { iAm: 'I am' } }, /^options.words.iAm: expected a function/],
   [{ signal: {} }, /^options.signal: /],
+  [{ password: 'x' }, /^options.password: .*createSecret/],
+  [{ askname: true }, /^options.askname: .*askName/],
+  [{ secret: undefined }, /^options.secret: /],
+  [{ secret: null }, /^options.secret: /],
   ['/signal', /^options: /],
 ])('refuses %j before it touches the page', async (options, message) => {
   const { load } = await planVisits()
-  const { location, bar } = load('ann')
+  const { location, bar, localStorage } = load('ann')
   const error = await openRoom('trip', options as never).catch((error) => error)
   expect([error.name, error.message]).toEqual(['TypeError', expect.stringMatching(message)])
-  expect([location.hash, bar()]).toEqual(['', undefined])
+  expect([location.hash, bar(), localStorage.length]).toEqual(['', undefined, 0])
 })
 
 it('the other calls name a wrong argument', async () => {

@@ -1,4 +1,5 @@
 /** Takes a room off this browser. */
+import { forgetListeners, forgetUser, lastNameKey, leaveLink } from '../client/app-texts.js'
 import { peerOf } from '../client/entry-peer.js'
 import { ComityError } from '../client/errors.js'
 import { forget } from '../client/join.js'
@@ -7,9 +8,8 @@ import { UnsentWorkError } from '../client/unsent-work-error.js'
 import { observeSaving } from '../mailbox/index.js'
 import type { AnyRoom } from './opened.js'
 import type { Opening } from './options.js'
-import { forgetUser } from './person.js'
-import { cleanSecret, tabKeyOf, unlist } from './rooms.js'
-import { readText, writeText } from './texts.js'
+import { findRoom, tellOfList } from './rooms.js'
+import { dropHeld } from './texts.js'
 
 /** How `forget` treats unsent work. */
 export type Removal = { ifSaved: true } | { acceptDataLoss: true }
@@ -23,9 +23,19 @@ export async function forgetAll(
 ): Promise<void> {
   const { worker, user } = opening?.join ?? {}
   await forget(name, { secret, ...how, ...(worker && { worker }) })
+  // `forget` can only infer whether the app asks for names.
   forgetUser(await roomAddress(name, secret), Boolean(opening?.askName) && user === undefined)
-  unlist(cleanSecret(secret))
-  if (readText('sessionStorage', tabKeyOf(name)) === secret) writeText('sessionStorage', tabKeyOf(name), null)
+}
+
+/** From now on `forget` also reaches the texts that only this page holds, and its lists of rooms. */
+export function followForget(): void {
+  forgetListeners.add(afterForget)
+}
+
+function afterForget(secret: string, address: string): void {
+  if (findRoom(secret)) leaveLink(secret)
+  for (const part of [secret, address, lastNameKey]) dropHeld(part)
+  tellOfList()
 }
 
 /** The browser's other tabs that have the room. The log of a closed tab may run in this page's worker, over a link in memory. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { createSecret, RoomAuthError, UnsentWorkError } from '../index.js'
+import { createSecret, forget, RoomAuthError, UnsentWorkError } from '../index.js'
 import { inviteLink, nameRoom, type RoomsOptions, roomsOf } from './index.js'
 import { blockedStorage, planVisits, type Storages } from './test-window.js'
 
@@ -235,4 +235,27 @@ it('has an empty list on a server, whose link may need a page', async () => {
   const rooms = roomsOf('trip', { link: (invite) => `${location.origin}/#${invite}`, askName: true })
   await rooms.loaded
   expect(rooms.current).toEqual([])
+})
+
+it('refuses an unknown option before it lists or shows a room', async () => {
+  const { visit, secret } = await planBoards()
+  const { rooms, bar, localStorage } = await visit('ann')
+  for (const options of [{ password: 'x' }, { titel: undefined }, { secret: undefined }] as object[]) {
+    const named = new RegExp(`^options.${Object.keys(options)}: `)
+    expect(() => roomsOf('trip', { link, ...options })).toThrow(named)
+    await expect(rooms.open(secret, options)).rejects.toThrow(named)
+    await expect(rooms.remove(secret, options)).rejects.toThrow(named)
+  }
+  expect([bar(), localStorage.length]).toEqual([undefined, 0])
+})
+
+it('`forget` takes a room off the list', async () => {
+  const { visit, done, until } = await planBoards()
+  const ann = await visit('ann')
+  const { invite, room } = await ann.openNew()
+  await until(() => ann.rooms.current.length === 1)
+  await ann.shows('Saved')
+  await done(room.leave())
+  await done(forget('trip', { secret: invite, ifSaved: true }))
+  await until(() => ann.rooms.current.length === 0)
 })

@@ -38,6 +38,12 @@ export function isStored(place: Place, key: string): boolean {
   return !held()[place].has(key)
 }
 
+/** Drops each text of `keepText` that a storage has refused, and whose key or value has that part. */
+export function dropHeld(part: string): void {
+  for (const texts of Object.values(held()))
+    for (const entry of texts) if (entry.join().includes(part)) texts.delete(entry[0])
+}
+
 export function keysIn(place: Place): string[] {
   return [...new Set([...(attempt(place, Object.keys) ?? []), ...held()[place].keys()])]
 }

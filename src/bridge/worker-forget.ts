@@ -11,7 +11,7 @@ import type { LifeScope } from './worker-scope.js'
 /** Longest wait for the locks of a tab that has just been closed, ms. The same as for a reload. */
 const freeWithin = 1_000
 
-/** Answers whether the browser had the room. Fails with `conflict` while a tab has the room open. */
+/** Answers as `Identities.forgetRoom` does. Fails with `conflict` while a tab has the room open. */
 export async function forget(room: string, { locks, clock, signal }: LifeScope): Promise<Reply<boolean>> {
   const held = new LockSet(locks)
   const take = async (name: string): Promise<void> => {

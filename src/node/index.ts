@@ -23,5 +23,7 @@ export const join: NodeRooms['join'] = rooms.join
 /**
  * Deletes all that a directory has of the room. Other members keep their copies. Rejects, and
  * deletes nothing, while the room is open there: with the code `conflict`, or a `StorageError`.
+ * Without `secret` it rejects with `TypeError` if the directory has never had an open room of this name, and
+ * has a room that may be private.
  */
 export const forget: NodeRooms['forget'] = rooms.forget

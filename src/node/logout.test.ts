@@ -167,18 +167,16 @@ it('the peer waits for a server that is slower than `linger`, and leaves after a
   await until(() => peerOf(first).connection.ended)
 })
 
-it('forget() warns of a missing secret only if it finds nothing', async () => {
-  const warn = vi.spyOn(console, 'warn').mockImplementation(ignore)
-  onTestFinished(() => warn.mockRestore())
+it('forget() without a secret rejects while the room may be a private one of the directory', async () => {
   const { join, forget } = createNodeRooms()
   const [directory, secret] = [temporaryPath(), await createSecret('private')]
-  await (await join('open', { directory })).leave()
+  const options = { directory, acceptDataLoss: true } as const
+  for (const name of ['open', 'other']) await (await join(name, { directory })).leave()
+  await forget('never', options)
   await (await join('private', { directory, secret })).leave()
-  warn.mockClear()
 
-  await forget('open', { directory, acceptDataLoss: true })
-  await forget('private', { directory, acceptDataLoss: true })
-  await forget('private', { directory, secret, acceptDataLoss: true })
-
-  expect(warn.mock.calls).toEqual([[expect.stringMatching(/nothing of the room "private".*secret/)]])
+  await expect(forget('private', options)).rejects.toThrow(/^options.secret: /)
+  for (const _ of [1, 2]) await forget('open', options)
+  for (const _ of [1, 2]) await forget('private', { ...options, secret })
+  await forget('private', options)
 })

@@ -25,6 +25,7 @@ export interface Place extends Omit<TabStorage, 'claim' | 'browserId'> {
 }
 
 export interface StoredPlace extends Place {
+  readonly identities: LmdbIdentities
   /** Deletes all that the directory has of the room. `address` is the name by which a keeper may have listed it. */
   forget(address: string | null): Promise<void>
 }

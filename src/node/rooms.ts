@@ -2,6 +2,7 @@
 import { resolve } from 'node:path'
 import { checkMembers } from '../client/arguments.js'
 import { errorOf } from '../client/error-of.js'
+import { optionsOf } from '../client/ignored-options.js'
 import { type Joining, type JoinOptions, localNameOf } from '../client/options.js'
 import { createRooms, type ForgetOptions, type PageRooms } from '../client/page-rooms.js'
 import type { Room } from '../client/room.js'
@@ -80,10 +81,9 @@ export function createNodeRooms(more: Partial<Joining> = {}): NodeRooms {
     },
 
     async forget(room, options) {
-      const { directory: given, ifSaved } = checkMembers(options, 'options')
-      if (ifSaved) throw new TypeError('options.ifSaved: only a browser has this option')
-      const directory = pathOf(given)
-      await pageOf({ directory, webrtc: undefined }).forget(room, options)
+      const { directory, ...rest } = optionsOf(options, 'forget()', 'acceptDataLoss, directory, secret, ifSaved')
+      if (rest['ifSaved']) throw new TypeError('options.ifSaved: only a browser has this option')
+      await pageOf({ directory: pathOf(directory), webrtc: undefined }).forget(room, rest as unknown as ForgetOptions)
     },
   }
 }
@@ -104,10 +104,10 @@ async function forgetIn({ directory }: NodeSettings, joining: Joining): Promise<
   if (directory === null) return undefined
   try {
     const place = await placeInDirectory(directory, localNameOf(joining))
-    // A damaged list must not keep the room from being deleted.
-    const known = await place.identities.list().catch(() => null)
+    // Damage must not keep the room from being deleted.
+    const mayBePrivate = await place.identities.mayBePrivate().catch(() => false)
     await place.forget(joining.keys?.address ?? joining.room).finally(place.close)
-    return known?.length !== 0
+    return !mayBePrivate
   } catch (error) {
     throw errorOf(storageFailure(error, 'the room could not be deleted'))
   }

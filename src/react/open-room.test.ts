@@ -120,6 +120,7 @@ it('returns why a room has not opened, and throws for a wrong argument', async (
   view.show(page('b'))
   await answer('b', new TypeError('options.server'))
   await view.until('TypeError: options.server')
+  await render(page('c', { signal: AbortSignal.abort() })).until(/^TypeError: options.signal: /)
   const Wrong = () => useOpenRoom('boards' as never, 'a').error?.message
   await render(h(Wrong)).until(/^TypeError: useOpenRoom: expected the result of roomsOf/)
 })

@@ -32,6 +32,8 @@ export function useOpenRoom<R extends { leave(): Promise<void> }, O extends { si
 ): OpenedRoom<R> {
   if (typeof rooms?.open !== 'function')
     throw new TypeError(`useOpenRoom: expected the result of roomsOf(), got ${typeOf(rooms)}`)
+  if (options && 'signal' in options)
+    throw new TypeError('options.signal: expected none, since an unmount ends the call')
   // An element has no content to compare, and React keeps a cycle in it.
   const { bar, ...comparable } = (options ?? {}) as { bar?: unknown }
   const content = contentOf(comparable, 'state')

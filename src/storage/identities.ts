@@ -7,6 +7,7 @@ import type { DBSchema, IDBPDatabase } from 'idb'
 import type { Incarnation } from '../raft/entry.js'
 import { mailboxName, variablesName, yjsPrefix } from '../shared/life.js'
 import { registryName } from '../shared/registry-name.js'
+import { roomNameMax } from '../shared/secret.js'
 import { type StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 import { findLogs } from './found-logs.js'
 import { databaseName, IndexedDbStorage } from './indexeddb.js'
@@ -170,7 +171,10 @@ export class Identities {
     return [this.#room, 'merges']
   }
 
-  /** Deletes all of the room, its id last, and leaves tombstones (N8). A call that was interrupted can be repeated. False if the room had no identity. */
+  /**
+   * Deletes all of the room, its id last, and leaves tombstones (N8). A call that was interrupted can be repeated. False
+   * if the browser has never had the room, and has a private one (K5).
+   */
   async forgetRoom(): Promise<boolean> {
     // Finds the logs if the registry was lost.
     await this.browserId().catch(() => {})
@@ -194,7 +198,12 @@ export class Identities {
       if (name?.startsWith(yjsPrefix(this.#room)) || name === mailboxName(this.#room)) await deleteDatabase(name)
     await this.#database.delete('rooms', this.#mergesKey)
     await this.#database.delete('rooms', this.#room)
-    return ends.size > 0
+    return ends.size > 0 || (await this.tombstones()).length > 0 || !(await this.#hasPrivateRoom())
+  }
+
+  async #hasPrivateRoom(): Promise<boolean> {
+    const keys = [...(await this.#database.getAllKeys('identities')), ...(await this.#database.getAllKeys('rooms'))]
+    return keys.flat().some((part) => part.length > roomNameMax)
   }
 
   async #bury(ends: readonly (readonly [peerId: string, end: LogEnd | null])[]): Promise<void> {

@@ -310,3 +310,17 @@ describe('a network', () => {
     await expect(network.settle()).rejects.toThrow(/is closed/)
   })
 })
+
+it('`forget` without a secret rejects while the room may be a private one of the browser', async () => {
+  const [page, other, secret] = [network.page(), network.page(), await createSecret('private')]
+  const options = { acceptDataLoss: true } as const
+  await (await page.join('open')).leave()
+  await page.forget('never', options)
+  await (await page.join('private', { secret })).leave()
+
+  await expect(page.forget('private', options)).rejects.toThrow(/^options.secret: /)
+  await other.forget('private', options)
+  for (const _ of [1, 2]) await page.forget('open', options)
+  for (const _ of [1, 2]) await page.forget('private', { ...options, secret })
+  await page.forget('private', options)
+})

@@ -1,5 +1,5 @@
 import { ComityError } from '../client/errors.js'
-import { type forget, installed, type join } from '../client/join.js'
+import { forget, installed, type join } from '../client/join.js'
 import { localNameFor } from '../client/local-name.js'
 import { disposable, type Subscription } from '../client/observable.js'
 import { type Joining, localNameOf } from '../client/options.js'
@@ -8,6 +8,7 @@ import type { PageCondition } from '../contract/messages.js'
 import type { VisitOptions } from '../guests/guest/types.js'
 import { visitOn } from '../guests/guest/visit.js'
 import { type GuestPlatform, installed as installedForGuests } from '../guests/platform.js'
+import { roomNameMax } from '../shared/secret.js'
 import { installed as installedForMarks } from '../shared/unsent-marks.js'
 import type { SimGuests } from '../simulation/doubles/guests.js'
 import type { Thread } from '../simulation/doubles/thread.js'
@@ -50,10 +51,13 @@ export class MemoryPage implements TestPage {
       keysOf: network.keysOf,
       createPeer: (joining, onClosed) =>
         network.roomOf(joining).createPeer(visitor, joining, onClosed, this.#forGuests),
-      forgetRoom: async (joining, ifSaved) => network.roomOf(joining).forget(visitor, localNameOf(joining), ifSaved),
+      forgetRoom: async (joining, ifSaved) =>
+        network.roomOf(joining).forget(visitor, localNameOf(joining), ifSaved) ||
+        ![...network.rooms].some(([name, room]) => name.length > roomNameMax && room.isStoredBy(visitor)),
     })
     this.join = (name, options) => this.#rooms.join(name, withAddress(options))
-    this.forget = this.#rooms.forget
+    // The globals of `comity/app` are those of the page that was installed last.
+    this.forget = (name, options) => (installed.at(-1)?.join === this.join ? forget : this.#rooms.forget)(name, options)
     this.hasUnsentWork = async (name, options) => {
       this.#requireOpen()
       const room = await localNameFor(name, options, network.keysOf)

@@ -311,13 +311,20 @@ test('[K5] [K10] a tab without the secret opens none of the data, and the disk h
   await member.reload(name, { secret, linger: 0 })
   expect((await read(member)).slice(0, 2)).toEqual(['for members', 'for members'])
 
-  await member.page.evaluate(
+  const outcomes = await member.page.evaluate(
     async ([name, secret]) => {
-      await window.kit.room.leave()
-      await window.kit.comity.forget(name, { acceptDataLoss: true, secret })
+      const { room, comity } = window.kit
+      const forget = (name: string, more = {}) =>
+        comity.forget(name, { acceptDataLoss: true, ...more }).then(() => 'resolved', String)
+      await room.leave()
+      // The browser has an open room of this name, and none of the other.
+      const before = [await forget(name), await forget(name), await forget('other')]
+      return [...before, await forget(name, { secret }), await forget(name, { secret }), await forget('other')]
     },
     [name, secret] as const,
   )
+  const refused = expect.stringMatching(/^TypeError: options.secret: /)
+  expect(outcomes).toEqual(['resolved', 'resolved', refused, 'resolved', 'resolved', 'resolved'])
   await expect.poll(() => tracesIn(member)).not.toContain(local)
 })
 

@@ -297,8 +297,8 @@ test('forget is refused under an open tab, then deletes this room alone, and an 
   await other.reload(`${name}:2`)
   await save(other, 'p1', 'of another room')
   await tab.join(name)
-  const recipe = blockOf('docs/guide/backups.md', 'await forget(').text.replace(/^import .*/, '')
-  await tab.page.evaluate(`(async ({ room, secret, comity: { forget } }) => {${recipe}\n})(kit)`)
+  const recipe = blockOf('docs/guide/backups.md', 'await forget(').text.replace(/^import .*|secret, /g, '')
+  await tab.page.evaluate(`(async ({ room, comity: { forget } }) => {${recipe}\n})(kit)`)
   expect(await forget()).toMatchObject({ ok: true })
   const remains = await tab.page.evaluate(async () => [
     ...(await indexedDB.databases()).map((database) => String(database.name)),

@@ -1,5 +1,6 @@
 /** What a directory has of one room beside the logs and variables: its ids, identities and merges. */
 import type { Incarnation } from '../../raft/entry.js'
+import { roomNameMax } from '../../shared/secret.js'
 import { randomText } from '../new-identity.js'
 import type { SharedRecord, Storage, Tombstone } from '../storage.js'
 import { withTombstones } from '../tombstones.js'
@@ -29,10 +30,12 @@ export function roomKeyOf(room: string): Key {
 export class LmdbIdentities {
   readonly #directory: Directory
   readonly #key: Key
+  readonly #isOpenRoom: boolean
 
   constructor(directory: Directory, room: string) {
     this.#directory = directory
     this.#key = roomKeyOf(room)
+    this.#isOpenRoom = room.length <= roomNameMax
   }
 
   /** Each room has its own, so that copies of a directory are strangers in the rooms that they join later. */
@@ -41,6 +44,7 @@ export class LmdbIdentities {
       const known = records.get<string>([...this.#key, 'browser'])
       const id = known ?? randomText()
       if (known === undefined) records.put([...this.#key, 'browser'], id)
+      if (this.#isOpenRoom && records.count([...this.#key, 'open']) === 0) records.put([...this.#key, 'open'], true)
       return id
     })
   }
@@ -132,6 +136,20 @@ export class LmdbIdentities {
     await this.#directory
       .transact([], bury)
       .catch(() => this.#directory.transact(this.#key, (records) => records.delete(this.#key)))
+  }
+
+  /**
+   * True if the directory has never had the room, and has one that may be private (K11). Each key is a hash, so only its
+   * mark tells an open room. Releases up to 0.15.0 wrote no mark.
+   */
+  async mayBePrivate(): Promise<boolean> {
+    const hasPrivate = await this.#directory.read((records) => {
+      const rooms = records.children(['room'])
+      return (
+        !rooms.includes(this.#key[1] as string) && rooms.some((room) => records.count(['room', room, 'open']) === 0)
+      )
+    })
+    return hasPrivate && (await this.tombstones()).length === 0
   }
 
   async tombstones(): Promise<readonly Tombstone[]> {
