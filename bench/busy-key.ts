@@ -30,7 +30,7 @@ async function measure(people: number, batch: boolean, seed: string): Promise<nu
 export async function benchBusyKey(rounds: number): Promise<Part> {
   const rows: string[][] = []
   for (const batch of [false, true]) {
-    const ofWay = stories.map((story) => [story, batch ? 'batch' : 'default'])
+    const ofWay = stories.map((story) => [story, batch ? 'default' : 'batch: false'])
     for (const people of crowds) {
       const runs: number[][] = []
       for (let round = 0; round < rounds; round++) runs.push(await measure(people, batch, `round ${round}`))

@@ -12,6 +12,7 @@ const pause = 4
 const query = new URLSearchParams(location.search)
 
 const room = await join(name, {
+  defaults: '2027-02',
   secret: query.get('secret') ?? '',
   create: !query.has('invited'),
   signaling: server,
