@@ -35,6 +35,7 @@ const mocking = findTests(/\bvi\.(mock|resetModules)\(|import \* as (\w+) from '
 const isolated = [
   ...findTests(/\b(vi\.stubGlobal|useQuickTime|planVisits)\(|@vitest-environment/),
   'test/released/stored-app.test.ts',
+  'test/released/stored-passes.test.ts',
 ]
 
 /** The settings of a project in which Node loads `src`, except for tests and their helpers: see `test/native.ts`. */

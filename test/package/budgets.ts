@@ -1,17 +1,17 @@
 /** What Comity may weigh, and the compressor that weighs it. */
 import { gzip } from 'pako'
 
-/** A budget is the size in release 0.14.0 plus 1 %, which all changes until the next release share. */
+/** A budget is the size in release 0.15.0 plus 1 %, which all changes until the next release share. */
 const budgetFor = (released: number): number => Math.floor(released * 1.01)
 
 /** Bytes after gzip. On a slow phone line (1.6 Mbit/s), 200,000 bytes take one second. */
 export const budgets = {
   /** What an app with one lock downloads until it holds that lock. */
-  firstLock: { 'among tabs': budgetFor(209_652), 'with signaling': budgetFor(233_915) },
+  firstLock: { 'among tabs': budgetFor(209_826), 'with signaling': budgetFor(234_108) },
   /** The worker's code that no lock waits for. */
-  secondScript: budgetFor(49_998),
+  secondScript: budgetFor(50_095),
   /** What an app with a store, a secret, signaling and a mailbox downloads. */
-  storeApp: budgetFor(319_057),
+  storeApp: budgetFor(320_876),
   /** What a guest with one observable downloads. */
   guest: budgetFor(37_656),
   /**

@@ -1,5 +1,5 @@
 /**
- * Records the links, keys and names that `openRoom` of a release from 0.14.0 on writes, for `stored-app.test.ts`:
+ * Records the links, keys and names that `openRoom` of a release from 0.15.0 on writes, for `stored-app.test.ts`:
  * `node scripts/run.mjs test/released/record-app.ts VERSION`. It never overwrites a recording.
  */
 import { writeFileSync } from 'node:fs'
@@ -8,7 +8,9 @@ import { gzipSync } from 'node:zlib'
 import { JSDOM } from 'jsdom'
 import { releaseNamed } from '../../bench/release.js'
 import type * as App from '../../src/app/index.js'
+import type { openLook } from '../../src/app/versions/look-tab.js'
 import type { Room, roomAddress } from '../../src/index.js'
+import type { keepVersions } from '../../src/versions/index.js'
 import { loadPageCode } from './mailbox-code.js'
 import { type Copies, Trip } from './stored-mailbox.js'
 
@@ -26,17 +28,39 @@ export interface RecordedApp {
   readonly phone: Texts
   /** The `sessionStorage` of its two tabs in `shopping`. The second one has become another person. */
   readonly tabs: Readonly<Record<'Ann' | 'Cat', Texts>>
+  /** From 0.15.0 on. */
+  readonly more?: {
+    /** The invite link of `shopping` at the route `/list/7?sort=name` of a hash router. */
+    readonly routeLink: string
+    /** An export of `shopping`, in base64. */
+    readonly backup: string
+    /** The `sessionStorage` of a tab of the phone that looks at a version of `shopping`, whose `about` was `errands`. */
+    readonly looking: Texts
+    /** The storages of a browser whose tab has made a room, and has no work in it. */
+    readonly justMade: { readonly local: Texts; readonly session: Texts }
+  }
 }
 
 /** `becomeAnotherInTab` is what the bar's button calls. */
-type More = typeof App & { roomAddress: typeof roomAddress; becomeAnotherInTab(address: string): unknown }
+type More = typeof App & {
+  roomAddress: typeof roomAddress
+  keepVersions: typeof keepVersions
+  openLook: typeof openLook
+  becomeAnotherInTab(address: string): unknown
+}
 
 const release = releaseNamed(process.argv[2] ?? '')
-const code = await loadPageCode<More>(release, 'src/app/index.ts', 'src/app/person.ts')
+const code = await loadPageCode<More>(
+  release,
+  'src/app/index.ts',
+  'src/app/person.ts',
+  'src/app/versions/look-tab.ts',
+  'src/versions/index.ts',
+)
 const trip = new Trip(code, {})
 const newStorage = (): Storage => new JSDOM('', { url: 'https://app.test' }).window.localStorage
-const [laptop, bens, phone] = [newStorage(), newStorage(), newStorage()]
-const browsers = new Map([laptop, bens, phone].map((storage, i) => [storage, `browser ${i}`]))
+const [laptop, bens, phone, tablet] = [newStorage(), newStorage(), newStorage(), newStorage()]
+const browsers = new Map([laptop, bens, phone, tablet].map((storage, i) => [storage, `browser ${i}`]))
 
 /** One page opens that address, and is closed when the box has its work. */
 async function visit(
@@ -64,7 +88,12 @@ async function visit(
   return { link, user: room.user, tab: { ...sessionStorage } as Texts }
 }
 
-const { link, user } = await visit(laptop, '/', { name: 'Ann' }, (room) => room.store.set('about', 'shopping'))
+let version = { id: '', at: 0 }
+const { link, user } = await visit(laptop, '/', { name: 'Ann' }, async (room) => {
+  await room.store.set('about', 'errands')
+  version = { id: await code.keepVersions(room, { keep: Number.POSITIVE_INFINITY }).save('Good'), at: Date.now() }
+  await room.store.set('about', 'shopping')
+})
 const ben = await visit(bens, link, { name: 'Ben' })
 const ann = await visit(phone, link, { user }, (room) => code.nameRoom(room, 'Groceries'))
 
@@ -78,7 +107,17 @@ await visit(phone, '/#new', { name: 'Ann' }, (room) => {
   code.nameRoom(room, 'Tents')
   return room.store.set('about', 'camping')
 })
+let backup = ''
+const routed = await visit(laptop, '/#/list/7?sort=name', { user }, async (room) => {
+  backup = Buffer.from(await room.export()).toString('base64')
+})
+const made = await visit(tablet, '/', { name: 'Dan' })
 await trip.network.close()
+
+// The browser opens no further tab, so this one looks.
+const looking = newStorage()
+Object.assign(globalThis, { sessionStorage: looking, window: { open: () => null }, location: { reload() {} } })
+code.openLook(`comity:look/${address}`, version.id, version.at)
 
 const recorded: RecordedApp = {
   copies: trip.copies,
@@ -86,5 +125,11 @@ const recorded: RecordedApp = {
   users: { Ann: user, Ben: ben.user, Cat: cat.user },
   phone: { ...phone } as Texts,
   tabs: { Ann: ann.tab, Cat: cat.tab },
+  more: {
+    routeLink: routed.link,
+    backup,
+    looking: { ...ann.tab, ...looking } as Texts,
+    justMade: { local: { ...tablet } as Texts, session: made.tab },
+  },
 }
 writeFileSync(new URL(`app-${release}.json.gz`, import.meta.url), gzipSync(JSON.stringify(recorded)), { flag: 'wx' })

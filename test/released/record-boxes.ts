@@ -2,7 +2,7 @@
  * Records what the servers of a release of `builds.ts` store for mailboxes, for `stored-boxes.test.ts`:
  * `node scripts/run.mjs test/released/record-boxes.ts VERSION`, with Node 22.13 or later. It never overwrites a recording.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
@@ -21,6 +21,7 @@ import {
   lastUsedAt,
   openObjectStorage,
   openRoom,
+  packDirectory,
   privateRoom,
   put,
   type RecordedBoxes,
@@ -78,14 +79,9 @@ await worker.storageOf(openRoom).list(box)
 await worker.ask([enterMessage(openRoom, 'ann'), register, { type: 'ping' }], 'pong')
 storage.close()
 
-const files = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((path) =>
-  statSync(join(directory, path)).isFile(),
-)
 const recorded: RecordedBoxes = {
   at: Date.now(),
-  directory: Object.fromEntries(
-    files.map((path) => [path.replaceAll('\\', '/'), readFileSync(join(directory, path), 'base64')]),
-  ),
+  directory: packDirectory(directory),
   stateFile: readFileSync(stateFile, 'utf8'),
   objectName: [...worker.names].join(),
   database: readFileSync(database, 'base64'),

@@ -1,5 +1,5 @@
 /**
- * Records a directory of `comity/node` and an export for `stored.test.ts`:
+ * Records a directory of `comity/node` and an export of a release, with its default options, for `stored.test.ts`:
  * `node scripts/run.mjs test/released/record-stored.ts VERSION`. It never overwrites a recording.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -8,17 +8,18 @@ import { join as joinPath } from 'node:path'
 import process from 'node:process'
 import { gzipSync } from 'node:zlib'
 import * as Y from 'yjs'
-import { createSecret, join } from '../../src/node/index.js'
-import { ComityProvider } from '../../src/yjs/index.js'
+import { importRelease, releaseNamed } from '../../bench/release.js'
+import type * as Node from '../../src/node/index.js'
+import type * as Yjs from '../../src/yjs/index.js'
 import { booking, type Facts, keys, roomName, variables } from './stored-room.js'
 
 /** Entries between two snapshots: few enough that the directory has a snapshot, and entries after it. */
 const snapshotEvery = 16
 
-const version = process.argv[2]
-if (!/^\d+\.\d+\.\d+$/.test(version ?? ''))
-  throw new Error('usage: test/released/record-stored.ts VERSION, such as 0.3.0')
-const folder = new URL(`stored-${version}/`, import.meta.url)
+const release = releaseNamed(process.argv[2] ?? '')
+const entries = ['src/node/index.ts', 'src/yjs/index.ts']
+const { ComityProvider, createSecret, join } = await importRelease<typeof Node & typeof Yjs>(release, entries)
+const folder = new URL(`stored-${release}/`, import.meta.url)
 mkdirSync(folder)
 
 const directory = mkdtempSync(joinPath(tmpdir(), 'comity-record-'))

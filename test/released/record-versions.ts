@@ -17,6 +17,8 @@ export interface RecordedVersions {
   readonly copies: Copies
   /** What the release has listed, the newest first. */
   readonly versions: readonly Version[]
+  /** From 0.15.0 on. Another room, whose version `id` has `city` and a task of the queue `mails/`. Both have gone since. */
+  readonly queued?: { readonly copies: Copies; readonly id: string }
 }
 
 const release = releaseNamed(process.argv[2] ?? '')
@@ -54,7 +56,20 @@ const versions = await trip.done(ben.versions.list())
 await ben.end()
 await trip.network.close()
 
-const recorded: RecordedVersions = { secret, copies: trip.copies, versions }
+async function finishTask(): Promise<{ copies: Copies; id: string }> {
+  const other = new Trip(code, {}, { secret })
+  const { room, end } = await other.enter('ann')
+  const [queue, kept] = [room.queue('mails/'), code.keepVersions(room, { keep: Number.POSITIVE_INFINITY })]
+  await other.done(Promise.all([kept.ready, queue.push('Hello'), room.store.set('city', 'Rome')]))
+  const id = await other.done(kept.save())
+  await other.done(queue.take().then((task) => task.done()))
+  await other.done(room.store.delete('city'))
+  await end()
+  await other.network.close()
+  return { copies: other.copies, id }
+}
+
+const recorded: RecordedVersions = { secret, copies: trip.copies, versions, queued: await finishTask() }
 writeFileSync(new URL(`versions-${release}.json.gz`, import.meta.url), gzipSync(JSON.stringify(recorded)), {
   flag: 'wx',
 })

@@ -4,23 +4,27 @@ import { gunzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
 import { type AskName, inviteLink, observePeople, openRoom } from '../../src/app/index.js'
 import { planVisits } from '../../src/app/test-window.js'
+// A page imports it in real time, and virtual time would run past that.
+import '../../src/app/versions/earlier-versions.js'
 import { mailbox } from '../../src/mailbox/index.js'
 import type { RecordedApp, Texts } from './record-app.js'
 import { storageOf } from './stored-mailbox.js'
 
 const unasked: AskName = () => expect.fail('the page has asked for a name')
 
-describe.each(['0.14.0'])('`openRoom` of %s has left', (release) => {
+describe.each(['0.14.0', '0.15.0'])('`openRoom` of %s has left', (release) => {
   const file = new URL(`app-${release}.json.gz`, import.meta.url)
-  const { copies, link, users, phone, tabs }: RecordedApp = JSON.parse(gunzipSync(readFileSync(file)).toString())
+  const { copies, link, users, phone, tabs, more }: RecordedApp = JSON.parse(gunzipSync(readFileSync(file)).toString())
 
   /** A new browser has those texts in its storages, and opens that address. */
-  async function open(url: string, askName: AskName, local: Texts = {}, session: Texts = {}) {
+  async function open(url: string, askName: AskName, local: Texts = {}, session: Texts = {}, versions = false) {
     const { load, done, until } = await planVisits()
     const tab = load('phone', url)
     for (const [key, text] of Object.entries(local)) tab.localStorage.setItem(key, text)
     for (const [key, text] of Object.entries(session)) tab.sessionStorage.setItem(key, text)
-    const room = await done(openRoom('trip', { askName, mailbox: mailbox(storageOf(new Map(Object.entries(copies)))) }))
+    const room = await done(
+      openRoom('trip', { askName, versions, mailbox: mailbox(storageOf(new Map(Object.entries(copies)))) }),
+    )
     return { ...tab, room, done, until, about: (await done(room.store.get('about')))?.value }
   }
 
@@ -73,5 +77,42 @@ describe.each(['0.14.0'])('`openRoom` of %s has left', (release) => {
     expect(about).toBeUndefined()
     expect(Object.keys(phone).join()).not.toContain(inviteLink(room).slice(-40))
     expect({ ...localStorage }).toMatchObject(phone)
+  })
+
+  if (!more) return
+
+  it('a link #/route?invite=SECRET, whose route stays', async () => {
+    expect(more.routeLink).toBe(link.replace('#', '#/list/7?sort=name&'))
+    const { about, location } = await open(more.routeLink, () => ({ user: users.Ben }))
+    expect([about, location.hash]).toEqual(['shopping', expect.stringMatching(/^#\/list\/7\?sort=name/)])
+  })
+
+  it('the last name of the browser, which the question of a further room offers', async () => {
+    const { beAsked, storageOf: localOf } = await planVisits()
+    for (const [key, text] of Object.entries(more.justMade.local)) localOf('tablet').setItem(key, text)
+    const { press, bar, opening } = await beAsked('tablet', '/#new')
+    expect(bar()?.querySelector<HTMLInputElement>('label input')?.value).toBe('Dan')
+    await press('Join')
+    await opening
+  })
+
+  it('the mark of a tab that has just made its room, which only that tab then calls new', async () => {
+    const { local, session } = more.justMade
+    for (const ofTab of [session, {}]) {
+      const { bar } = await open('/', () => ({ name: 'Daniel' }), local, ofTab)
+      expect(bar()?.textContent?.includes('This is a new room')).toBe(ofTab === session)
+    }
+  })
+
+  it('the mark of a tab that looks at a version', async () => {
+    const { about, texts } = await open('/', unasked, phone, more.looking, true)
+    expect([about, texts('.controls button')]).toEqual(['errands', ['Restore for everyone', 'Close']])
+  })
+
+  it("an export with its people's names, which a new room imports", async () => {
+    const { room, done } = await open('/#new', () => ({ name: 'Eve' }))
+    expect(await done(room.import(Buffer.from(more.backup, 'base64')))).toEqual({ written: 1, skipped: [] })
+    const names = Object.fromEntries([...observePeople(room).current].map(([user, { name }]) => [name, user]))
+    expect([names, (await done(room.store.get('about')))?.value]).toEqual([{ ...users, Eve: room.user }, 'shopping'])
   })
 })

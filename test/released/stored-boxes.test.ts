@@ -1,5 +1,5 @@
 /** What a release's servers have stored for mailboxes (`record-boxes.ts`), in today's servers. */
-import { existsSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -21,6 +21,7 @@ import {
   privateRoom,
   put,
   type RecordedBoxes,
+  unpackDirectory,
 } from './stored-boxes.js'
 import { startWorker } from './worker-in-node.js'
 
@@ -44,16 +45,6 @@ async function expectWaitForAnn(enter: (room: string, person: string) => Promise
 
 function read(release: string): RecordedBoxes {
   return JSON.parse(gunzipSync(readFileSync(new URL(`boxes-${release}.json.gz`, import.meta.url))).toString())
-}
-
-/** Returns a new folder with the recorded files. */
-function unpackDirectory(recorded: RecordedBoxes): string {
-  const directory = newFolder()
-  for (const [path, bytes] of Object.entries(recorded.directory)) {
-    mkdirSync(dirname(join(directory, path)), { recursive: true })
-    writeFileSync(join(directory, path), bytes, 'base64')
-  }
-  return directory
 }
 
 /** Starts today's Durable Object on the recorded tables, `laterMs` after the recording. */
@@ -80,7 +71,7 @@ describe.each(['0.11.0', '0.12.0'])('a server of %s has left', (release) => {
   const recorded = read(release)
 
   it('[X5] a directory with its boxes, and with the browsers to wait for', async () => {
-    const directory = unpackDirectory(recorded)
+    const directory = unpackDirectory(recorded.directory, newFolder())
     const { url } = await bench.server({ settleMs: 2_000, mailbox: { directory } })
     await expectWaitForAnn(async (room, person) => (await bench.entered(url, room, person)).answer)
     await expectOpenBox(todaysServers.httpStorage({ url, address: openRoom }))
@@ -110,7 +101,7 @@ describe.each(['0.12.0'])('a server of %s has also left', (release) => {
   const pathOf = (text: string) => Object.keys(recorded.directory).find((path) => path.endsWith(copyOf(text).id)) ?? ''
 
   it("[X5] the order in which a box's copies have arrived, which the times of their files do not change", async () => {
-    const directory = unpackDirectory(recorded)
+    const directory = unpackDirectory(recorded.directory, newFolder())
     utimesSync(join(directory, pathOf('ben')), lastUsedAt, lastUsedAt)
     const { url } = await bench.server({ mailbox: { directory } })
     const listed = await todaysServers.httpStorage({ url, address: openRoom }).list(box)
@@ -118,7 +109,7 @@ describe.each(['0.12.0'])('a server of %s has also left', (release) => {
   })
 
   it('[X5] the time for which each box has been unused', async () => {
-    const directory = unpackDirectory(recorded)
+    const directory = unpackDirectory(recorded.directory, newFolder())
     // The folder of the open room has a new time, as after a use.
     utimesSync(join(directory, dirname(pathOf('cat'))), lastUsedAt, lastUsedAt)
     const { url } = await bench.server({ mailbox: { directory, limits: { unusedMs: idleMs } } })

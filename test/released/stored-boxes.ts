@@ -1,5 +1,7 @@
 /** What `record-boxes.ts` and the tests of a release's servers share. */
 import { createHash } from 'node:crypto'
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import process from 'node:process'
 import type { ObjectStorage } from '../../src/cloudflare/platform.js'
 import type { MailboxStorage } from '../../src/mailbox/index.js'
@@ -61,6 +63,25 @@ export async function idsIn(storage: MailboxStorage): Promise<string[]> {
         .digest('hex'),
     )
     .sort()
+}
+
+/** The files below that folder, in base64, by their paths. */
+export function packDirectory(directory: string): Record<string, string> {
+  const files = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((path) =>
+    statSync(join(directory, path)).isFile(),
+  )
+  return Object.fromEntries(
+    files.map((path) => [path.replaceAll('\\', '/'), readFileSync(join(directory, path), 'base64')]),
+  )
+}
+
+/** Writes a result of `packDirectory` into that folder, and returns the folder. */
+export function unpackDirectory(files: Readonly<Record<string, string>>, directory: string): string {
+  for (const [path, bytes] of Object.entries(files)) {
+    mkdirSync(dirname(join(directory, path)), { recursive: true })
+    writeFileSync(join(directory, path), bytes, 'base64')
+  }
+  return directory
 }
 
 /** What is used of `DatabaseSync`, which the types of Node 20 lack. */

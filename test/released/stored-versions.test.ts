@@ -16,7 +16,7 @@ const plan = {
 }
 const junk = { keys: { junk: 1 }, title: 'x', text: 'asdf' }
 
-describe.each(['0.14.0'])('the versions of %s', (release) => {
+describe.each(['0.14.0', '0.15.0'])('the versions of %s', (release) => {
   const file = new URL(`versions-${release}.json.gz`, import.meta.url)
   const recorded: RecordedVersions = JSON.parse(gunzipSync(readFileSync(file)).toString())
   const ids = recorded.versions.map(({ id }) => id)
@@ -73,6 +73,16 @@ describe.each(['0.14.0'])('the versions of %s', (release) => {
     await trip.done(versions.restore(ids[0] ?? ''))
     expect(await content()).toEqual(junk)
   })
+
+  it.runIf(recorded.queued)(
+    'name their `queues`, so a page that has opened none restores no finished task',
+    async () => {
+      const { copies, id } = recorded.queued ?? expect.fail('no recording')
+      const { trip, versions, content } = await enter(copies)
+      await trip.done(versions.restore(id))
+      expect((await content()).keys).toEqual({ city: 'Rome' })
+    },
+  )
 
   it('are exports that an empty room imports, with their counters', async () => {
     const { trip, versions } = await enter(recorded.copies)

@@ -13,7 +13,7 @@ import { todaysPages } from './mailbox-code.js'
 import type { RecordedWaiting } from './record-waiting.js'
 import { type Copies, match, shortRules, Trip } from './stored-mailbox.js'
 
-describe.each(['0.14.0'])('%s has left', (release) => {
+describe.each(['0.14.0', '0.15.0'])('%s has left', (release) => {
   const file = new URL(`waiting-${release}.v8.gz`, import.meta.url)
   const { secret, tunnel, refused, forked }: RecordedWaiting = structuredClone(
     deserialize(gunzipSync(readFileSync(file))),
@@ -70,6 +70,22 @@ describe.each(['0.14.0'])('%s has left', (release) => {
         ['hotel', 'of Ann', 'conditional'],
       ])
     })
+
+    it.runIf(release !== '0.14.0')(
+      '[X10] whose `after` keeps a sent write from coming back after its undoing',
+      async () => {
+        const { trip, storeOf, returnAfter } = plan(tunnel.copies)
+        const room = await returnAfter(async (browser) => {
+          const ben = await trip.enter('ben')
+          for (const value of ['new', 'old']) await trip.done(ben.room.store.set('note', value))
+          await ben.end()
+          addMark(browser)
+        })
+        await trip.until(() => observeSaving(room).current.error?.code === 'conflict')
+        expect(await storeOf(room)).toMatchObject({ ...copied, note: 'old' })
+        expect(listed(room)).toContainEqual(['note', 'new', 'changed'])
+      },
+    )
 
     it('[S19] whose vote and withdrawal count', async () => {
       const { trip, returnAfter } = plan(tunnel.copies)

@@ -28,7 +28,7 @@ async function expectContent(room: Room): Promise<void> {
   }
 }
 
-describe.each(['0.3.0'])('what release %s has stored', (release) => {
+describe.each(['0.3.0', '0.15.0'])('what release %s has stored', (release) => {
   const read = (name: string): Buffer => readFileSync(new URL(`stored-${release}/${name}`, import.meta.url))
   const { peerId, token, secret } = JSON.parse(read('facts.json').toString()) as Facts
 

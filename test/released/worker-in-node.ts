@@ -9,6 +9,7 @@ import type { ServerCode } from './mailbox-code.js'
 const url = 'http://127.0.0.1/signal'
 
 export interface WorkerInNode {
+  readonly url: string
   /** The names by which the Worker has asked for an object. */
   readonly names: ReadonlySet<string>
   storageOf(address: string): MailboxStorage
@@ -62,6 +63,7 @@ export function startWorker(code: ServerCode, storage: ObjectStorage, options?: 
   }
 
   return {
+    url,
     names,
     storageOf: (address) => code.httpStorage({ url, address }),
     ask,
