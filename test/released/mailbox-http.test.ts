@@ -1,9 +1,10 @@
 /** The HTTP format of mailboxes, between the page of a release and today's server, and the reverse. */
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { importRelease } from '../../bench/release.js'
 import { askForPass } from '../../src/mailbox/storage/pass.js'
 import { createToken, requireToken } from '../../src/signaling/index.js'
 import { newFolder } from '../../src/signaling/mailbox/test-mailbox.js'
-import { isDue, isInHistory, releasesFrom } from './builds.js'
+import { isBefore, isDue, isInHistory, releasesFrom } from './builds.js'
 import { loadServerCode, type ServerCode, todaysServers } from './mailbox-code.js'
 import { box, copyOf, idsIn, openRoom, put } from './stored-boxes.js'
 
@@ -22,6 +23,26 @@ describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))('[X5] re
     const storage = todaysServers.httpStorage({ url, address: openRoom })
     await expect(put(storage, copyOf('first'))).rejects.toMatchObject({ reason: 'limit', refusal: 'bytes' })
   })
+
+  it.skipIf(isBefore(release, '0.15.0')).each(['page', 'server'])(
+    'as the %s replaces a pass, and deletes a room',
+    async (side) => {
+      loaded ??= loadServerCode(release)
+      const today = { askForPass }
+      const [pages, servers] =
+        side === 'page'
+          ? [await importRelease<typeof today>(release, ['src/mailbox/storage/pass.ts']), todaysServers]
+          : [today, await loaded]
+      const mailbox = { directory: newFolder() }
+      const server = await servers.createSignalingServer({ host: '127.0.0.1', port: 0, mailbox, revocable: true })
+      onTestFinished(() => server.close())
+      const [place, pass] = [{ url: server.url, room: '1'.repeat(32) }, '2'.repeat(32)]
+      const states = []
+      for (const asked of [{}, { next: pass }, {}, { token: pass, next: null }, { token: pass }])
+        states.push(await pages.askForPass({ ...place, token: '', ...asked }))
+      expect(states).toEqual(['none', 'fits', 'replaced', 'fits', 'deleted'])
+    },
+  )
 
   it.each(['page', 'server'])("as the %s stores, replaces and is refused beside today's code", async (side) => {
     loaded ??= loadServerCode(release)
