@@ -237,6 +237,7 @@ describe('[U13] large edits', { timeout: 120_000 }, () => {
     Y.applyUpdate(copy, Y.encodeStateAsUpdate(ann.provider.doc))
     const author = await open('author', copy)
 
+    new Y.UndoManager(author.text)
     author.text.insert(0, 'x'.repeat(200_000))
     await until(() => !author.provider.synced)
     await expect(soon(author.provider.flush())).rejects.toMatchObject({ limit: 'guestEditBytes' })

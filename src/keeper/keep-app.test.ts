@@ -2,7 +2,7 @@ import { cpSync } from 'node:fs'
 import { join as joinPath } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
 import WebSocket from 'ws'
-import type * as Y from 'yjs'
+import * as Y from 'yjs'
 import { isThorough } from '../../test/thorough.js'
 import { guestAddress } from '../guests/index.js'
 import { ServerPlace } from '../guests/places/server.js'
@@ -28,6 +28,24 @@ async function append({ document }: ServedRoom, more: string): Promise<void> {
 }
 
 describe('[W1] a keeper runs the code of the app', slow, () => {
+  it("gives out no text that the app's undo manager keeps, also after a restart", async () => {
+    const office = await startOffice()
+    const { address } = await office.found()
+    await office.server.withRoom(address, async ({ document }) => {
+      const { doc, flush } = await document<Y.Doc>('text')
+      const text = doc.getText()
+      new Y.UndoManager(text)
+      text.insert(5, ' hunter2 of May')
+      text.delete(5, 8)
+      await flush()
+    })
+    await office.restart()
+    const reader = await office.edit(address)
+    reader.provider.destroy()
+    const exported = Buffer.from(await reader.room.export())
+    expect([exported.includes('of May'), exported.includes('hunter2')]).toEqual([true, false])
+  })
+
   it('has one copy for pages, guests and the app, and stores the edits of all', async () => {
     const office = await startOffice()
     const { address, ticket } = await office.found('board', 'author')

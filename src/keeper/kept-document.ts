@@ -1,6 +1,7 @@
 /** One document in a keeper's memory, and its way to the disk. Its content comes from pages, so every call of Yjs may throw. */
 import type * as Y from 'yjs'
 import { messageBytesMax } from '../shared/channel.js'
+import { encodeEdit, encodeState } from '../shared/deleted-content.js'
 import type { Fault } from '../shared/documents.js'
 import type { Clock, Timer } from '../shared/instant.js'
 import { StorageFault } from '../shared/storage-fault.js'
@@ -106,10 +107,12 @@ export class KeptDocument {
   lend(signal: AbortSignal): Y.Doc {
     this.#isLent = true
     this.#doc.on('destroy', () => signal.aborted || this.#break())
-    this.#doc.on('update', (update: Uint8Array, origin: unknown, _doc: Y.Doc, { deleteSet, local }: Y.Transaction) => {
+    this.#doc.on('update', (written: Uint8Array, origin: unknown, _doc: Y.Doc, transaction: Y.Transaction) => {
+      const { deleteSet, local } = transaction
       // An observer may give the origin of a page's update to an edit of its own.
       if ((origin === this && !local) || signal.aborted || this.#isRefused) return
       this.#noteDeletion(deleteSet)
+      const update = encodeEdit(this.#options.yjs, written, transaction)
       this.#unwritten.push(update)
       this.#write()
       this.#listener.changed(update)
@@ -290,7 +293,7 @@ export class KeptDocument {
 
   async #compact(): Promise<Fault | null> {
     const { yjs, storage } = this.#options
-    const state = this.#guarded(() => yjs.encodeStateAsUpdate(this.#doc), null)
+    const state = this.#guarded(() => encodeState(yjs, this.#doc), null)
     const fault = state && this.#limitFor(state.length)
     if (!state || fault) return fault
     await storage.replace(this.#name, state, this.#aside)

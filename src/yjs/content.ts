@@ -1,20 +1,10 @@
 /** What the exchange of updates needs of a document. A keeper loads `yjs` late, so these functions take it as an argument. */
 import { digest } from 'lib0/hash/sha256'
 import type * as Y from 'yjs'
+import { encodeState, type YjsForEncoding } from '../shared/deleted-content.js'
 
-export type Yjs = Pick<
-  typeof Y,
-  | 'applyUpdate'
-  | 'decodeStateVector'
-  | 'decodeUpdate'
-  | 'diffUpdate'
-  | 'encodeSnapshot'
-  | 'encodeStateAsUpdate'
-  | 'encodeStateVector'
-  | 'mergeUpdates'
-  | 'snapshot'
-  | 'transact'
->
+export type Yjs = YjsForEncoding &
+  Pick<typeof Y, 'applyUpdate' | 'decodeUpdate' | 'encodeSnapshot' | 'snapshot' | 'transact'>
 
 export interface Content {
   stateVector(): Uint8Array
@@ -36,7 +26,7 @@ export const emptyVector: Uint8Array = Uint8Array.of(0)
 export function contentOf(yjs: Yjs, doc: Y.Doc, origin: unknown): Content {
   return {
     stateVector: () => yjs.encodeStateVector(doc),
-    diff: (stateVector) => yjs.encodeStateAsUpdate(doc, stateVector),
+    diff: (stateVector) => encodeState(yjs, doc, stateVector),
     hash: () => digest(yjs.encodeSnapshot(yjs.snapshot(doc))),
     apply(update, damaged) {
       const apply = (): void => {
@@ -54,7 +44,7 @@ export function contentOf(yjs: Yjs, doc: Y.Doc, origin: unknown): Content {
 
 /** The document as it is now. Later changes of `doc` do not reach this content, and it applies nothing. */
 export function frozenContentOf(yjs: Yjs, doc: Y.Doc): Content {
-  const [state, stateVector] = [yjs.encodeStateAsUpdate(doc), yjs.encodeStateVector(doc)]
+  const [state, stateVector] = [encodeState(yjs, doc), yjs.encodeStateVector(doc)]
   return {
     stateVector: () => stateVector,
     diff: (theirs) => yjs.diffUpdate(state, theirs),

@@ -2,6 +2,7 @@
 import { type Doc, encodeStateAsUpdate, type GC, type Item } from 'yjs'
 import { report } from '../client/observable.js'
 import type { MailedDocument } from '../client/page/mailbox.js'
+import { encodeState } from '../shared/deleted-content.js'
 import { joinUpdates } from '../shared/join-updates.js'
 import { isSameBytes } from '../shared/same-bytes.js'
 import { kinds } from '../shared/yjs-update.js'
@@ -16,7 +17,7 @@ export function mailedOf(name: string, doc: Doc, origin: unknown, connection: Co
     join: joinUpdates,
     keepsDeleted: !doc.gc,
     state() {
-      const state = [encodeStateAsUpdate(doc)]
+      const state = [encodeState(yjs, doc)]
       // Dropping deleted content takes longer than the encoding.
       return mayHaveDeleted(doc) ? joinUpdates([], state, !doc.gc).updates : state
     },
@@ -45,9 +46,10 @@ export function mailedOf(name: string, doc: Doc, origin: unknown, connection: Co
   }
 }
 
-/** An `UndoManager` keeps deleted content in the document, and so may an update that waits for earlier ones. */
-function mayHaveDeleted({ store }: Doc): boolean {
+/** A `gcFilter` may keep deleted content in the state, and so may an update that waits for earlier ones. */
+function mayHaveDeleted(doc: Doc): boolean {
+  const { store } = doc
   const isKept = (struct: GC | Item): boolean =>
-    struct.deleted && 'content' in struct && struct.content.getRef() !== kinds.deleted
+    struct.deleted && 'content' in struct && struct.content.getRef() !== kinds.deleted && !doc.gcFilter(struct)
   return Boolean(store.pendingStructs || store.pendingDs) || [...store.clients.values()].some((all) => all.some(isKept))
 }

@@ -15,6 +15,9 @@ export type IndexeddbPersistence = storage.IndexeddbPersistence
 
 /** Names each function, so that a bundler can drop the others. */
 export const yjs: Yjs = {
+  ContentDeleted: Y.ContentDeleted,
+  GC: Y.GC,
+  Item: Y.Item,
   applyUpdate: Y.applyUpdate,
   decodeStateVector: Y.decodeStateVector,
   decodeUpdate,

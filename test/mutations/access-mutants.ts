@@ -92,6 +92,14 @@ const guests: readonly RoomMutant[] = [
     tests: { files: ['src/guests/documents.test.ts'], title: 'returns a promise' },
   },
   {
+    name: 'a guest gets the text that an undo manager keeps',
+    file: 'guests/member/shares/document-share.ts',
+    find: 'encodeState(this.#yjs, this.#provider.doc, vector)',
+    replace: 'this.#yjs.encodeStateAsUpdate(this.#provider.doc, vector)',
+    cites: ['U8'],
+    tests: { files: ['src/guests/undo.test.ts'], title: 'reaches no guest' },
+  },
+  {
     name: 'a ticket with a guest online makes way for a new one',
     file: 'guests/member/spare-tickets.ts',
     find: '!inUse.has(ticket.id) && ',

@@ -1,6 +1,7 @@
 /** Brings the edits of authors into a member's document: whole, sound and within the document's limit (U8, U13). */
 import { concatBytes } from '@noble/hashes/utils.js'
 import type * as Y from 'yjs'
+import { encodeState } from '../../../shared/deleted-content.js'
 import { guestOrigin, withoutPending } from '../../../shared/guest-documents.js'
 import { ShareError } from '../../errors.js'
 import { documentBytesMax, editBytesMax } from '../../limits.js'
@@ -90,8 +91,7 @@ export class EditIntake {
 
   #hasRoomFor(bytes: number): boolean {
     const fits = (): boolean => this.#size.measured + this.#size.added + bytes <= filledBytesMax
-    if (!fits() && this.#size.added > 0)
-      this.#size = { measured: this.#yjs.encodeStateAsUpdate(this.#doc).length, added: 0 }
+    if (!fits() && this.#size.added > 0) this.#size = { measured: encodeState(this.#yjs, this.#doc).length, added: 0 }
     return fits()
   }
 
