@@ -43,8 +43,9 @@ async function countVisit(options: { signaling: string; secret: string; copies: 
       copies[id] = [...bytes]
     },
   })
-  const defaults = plan ? '2027-02' : '2027-01'
-  const room = await join('trip', { defaults, signaling, secret, mailbox: storage, linger: 0 })
+  // A release up to 0.15.0 needs one of these beside a mailbox.
+  const mode = plan ? ({ defaults: '2027-02' } as const) : ({ partition: 'reopen' } as const)
+  const room = await join('trip', { ...mode, signaling, secret, mailbox: storage, linger: 0 })
   if (plan?.addsPhoto) await room.store.set('photo', crypto.getRandomValues(new Uint8Array(60_000)))
   const visits = await room.counter('visits').add(1)
   const provider = plan?.types === undefined ? undefined : new ComityProvider(room, 'note', new Doc())
