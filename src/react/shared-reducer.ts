@@ -1,6 +1,8 @@
 /** The one state machine that all components with the same room and name use. */
+
 import { chunk } from '../bridge/chunk.js'
 import { findPeer, writesOf } from '../client/entry-peer.js'
+import { checkNoOptions } from '../client/ignored-options.js'
 import { report } from '../client/observable.js'
 import type { ConfirmedAction, DroppedAction, Replicated, ReplicateOptions, replicate } from '../reducer/index.js'
 import type { ReplicatedView } from './replicated.js'
@@ -66,7 +68,11 @@ export class SharedReducer<S, A> {
   #readsDropped = false
 
   readonly #functions: Pick<ReplicatedView<S, A>, 'dispatch' | 'dismiss' | 'delete' | 'now'> = {
-    dispatch: (action) => this.#write((game) => game.dispatch(action)),
+    dispatch: (action, options?: unknown) =>
+      this.#write((game) => {
+        checkNoOptions(options, 'dispatch()')
+        return game.dispatch(action)
+      }),
     dismiss: (ids) => this.#call(async () => (this.#game ?? (await this.#open())).dismiss(ids)),
     delete: () => this.#write((game) => game.delete()),
     now: () => this.#game?.now() ?? 0,

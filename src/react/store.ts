@@ -8,6 +8,7 @@ import { contentOf } from './content.js'
 import { useRoomFor } from './context.js'
 import { useObservable } from './observable.js'
 import { useInsertionEffect } from './react-package.js'
+import { checkSetterOptions } from './setter-options.js'
 
 /** A value, or a function that makes the next value of the present one. The function may run several times. */
 export type Next<T> = T | ((now: T) => T)
@@ -33,7 +34,10 @@ export function useStore(key: string, options: { initial: unknown }): StoreState
   const { store } = useRoomFor('useStore')
   const { value, isLoaded, changeOf } = useKey(key, options)
   const set = useCallback(
-    (next: unknown) => store.update<unknown>(key, changeOf(next) as never, { batch: true }),
+    async (next: unknown, more?: unknown) => {
+      checkSetterOptions(more, 'useStore')
+      return store.update<unknown>(key, changeOf(next) as never, { batch: true })
+    },
     [store, key, changeOf],
   )
   return [value, set, isLoaded]

@@ -6,6 +6,7 @@ import { useRoomFor } from './context.js'
 import { useLatest } from './latest.js'
 import { useObservable } from './observable.js'
 import { useInsertionEffect } from './react-package.js'
+import { checkSetterOptions } from './setter-options.js'
 
 type Setter<T> = (next: T | ((now: T) => T)) => Promise<VariableSaved>
 type ListOptions<T> = Pick<VariableOptions<T>, 'conflict' | 'until'>
@@ -95,7 +96,8 @@ function setterOf<T>(objects: Objects<T>, onSet: () => void): Setter<T> {
   const now = (): T => sourceOf(objects).current
   /** The calls that wait for the variable to load. Later ones must not overtake them. */
   let waiting = 0
-  return async (next) => {
+  return async (next, more?: unknown) => {
+    checkSetterOptions(more, 'useVariable')
     const compute = (): T => (typeof next === 'function' ? (next as (now: T) => T)(now()) : next)
     if (waiting > 0 || (typeof next === 'function' && !first.isLoaded)) {
       waiting += 1

@@ -170,3 +170,13 @@ it('a restore leaves the tasks of the queue `email`, and takes `emailSettings` b
   await ann.restore(id)
   expect(await ann.store()).toEqual({ emailSettings: 'old', [key]: 'mail' })
 })
+
+it('a restore with a misspelt `only` is refused, and takes nothing back', async () => {
+  const { enter, done } = await planOffice()
+  const ann = await enter('ann')
+  await ann.set('day', 'Monday')
+  const id = await done(ann.versions.save())
+  await ann.set('day', 'Friday')
+  await expect(done(ann.versions.restore(id, { onyl: () => false } as never))).rejects.toThrow('options.onyl')
+  expect(await ann.store()).toEqual({ day: 'Friday' })
+})

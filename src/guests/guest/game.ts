@@ -1,5 +1,7 @@
 /** A guest's side of one shared game: a view, with its pending and dropped actions and the game's clock. */
+
 import type { ComityError } from '../../client/errors.js'
+import { checkNoOptions } from '../../client/ignored-options.js'
 import { GameError } from '../../reducer/game/errors.js'
 import type { DroppedAction } from '../../reducer/replicated.js'
 import { decodeValue, type Value } from '../../shared/value.js'
@@ -72,8 +74,9 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
     return this.#dropped
   }
 
-  readonly dispatch = (action: unknown): Promise<void> =>
+  readonly dispatch = (action: unknown, options?: unknown): Promise<void> =>
     new Promise((resolve, reject) => {
+      checkNoOptions(options, 'dispatch()')
       const refusal = this.#ending ?? (this.outdated ? outdatedError() : this.#refusal)
       if (refusal) throw refusal
       const { mark = null, epoch = '' } = this.#last ?? {}

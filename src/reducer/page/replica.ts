@@ -1,6 +1,8 @@
 /** `Replica`, the object that the app holds. It passes calls on to the game's parts, and tells subscribers of changes. */
+
 import { endWithBlock } from '../../client/disposal.js'
 import { RoomLeftError } from '../../client/errors.js'
+import { checkNoOptions } from '../../client/ignored-options.js'
 import { LoadableValue, report, type Unsubscribe } from '../../client/observable.js'
 import type { Unmerged } from '../../client/unmerged.js'
 import type { ConfirmedAction, DroppedAction, Replicated } from '../replicated.js'
@@ -77,7 +79,12 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     return this.#player.dropped.list
   }
 
-  dispatch(value: A): Promise<void> {
+  dispatch(value: A, options?: unknown): Promise<void> {
+    try {
+      checkNoOptions(options, 'dispatch()')
+    } catch (error) {
+      return Promise.reject(error)
+    }
     this.#use = 'used'
     return this.#write(() => this.#player.dispatcher.dispatch(value))
   }
