@@ -90,9 +90,9 @@ describe('dispatch', () => {
   it('sends nothing that this page refuses', async () => {
     const { game, room } = await open('ada', list)
     await run(game.dispatch('a'))
-    const before = await run(room.store.entries())
+    const before = await run(room.store.entries('reducer/'))
     await expect(game.dispatch('a')).rejects.toThrow('a is taken')
-    expect([...(await run(room.store.entries()))]).toEqual([...before])
+    expect([...(await run(room.store.entries('reducer/')))]).toEqual([...before])
   })
 
   it('judges the actions of a page that has not loaded by the state of the room', async () => {
@@ -207,7 +207,7 @@ describe('the context', () => {
     ada.page.close()
     const again = await open('ada', dice)
     expect(before - again.game.now()).toBeLessThanOrEqual(3_100)
-    expect(await run(again.room.store.entries())).toEqual([])
+    expect(await run(again.room.store.entries('reducer/'))).toEqual([])
   })
 
   it('has a time that a reload does not set back', async () => {
@@ -240,7 +240,7 @@ describe('checkpoints', () => {
     const late = await open('dee', rules)
     expect(late.game.current).toEqual(ada.game.current)
     expect(Object.keys(late.game.current.a)).toEqual([...keys].reverse())
-    expect((await run(ada.room.store.entries())).length).toBeLessThan(70)
+    expect((await run(ada.room.store.entries('reducer/'))).length).toBeLessThan(70)
     expect(heard).toEqual(keys)
     expect([ada, ben, late].flatMap(({ errors }) => errors)).toEqual([])
   })
@@ -263,7 +263,7 @@ describe('checkpoints', () => {
     await network.settle()
     const calls: Promise<void>[] = []
     let most = 0
-    pages[0]?.room.store.observeAll('').subscribe(({ size }) => {
+    pages[0]?.room.store.observeAll('reducer/').subscribe(({ size }) => {
       most = Math.max(most, size)
     })
     const frames = isThorough ? 200 : 130

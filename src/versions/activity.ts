@@ -1,6 +1,8 @@
 /** Tells when the room's content changes, and exports it between two actions. */
+
 import type { EntryPeer } from '../client/entry-peer.js'
 import type { Room } from '../client/room.js'
+import { libraryPrefixes } from '../shared/library-keys.js'
 import { mailboxOf } from './room-saving.js'
 
 type AnyRoom = Room<unknown, unknown>
@@ -71,10 +73,14 @@ export class Activity {
         if (current !== known) this.#changed()
         known = current
       })
-      // No version has an ephemeral key.
-      for await (const change of room.store.watch()) if (change.type !== 'set' || !change.ephemeral) this.#changed()
+      await Promise.all(['', ...libraryPrefixes].map((prefix) => this.#watch(room, prefix)))
       stop()
       if (this.#room() === room) return
     }
+  }
+
+  async #watch({ store }: AnyRoom, prefix: string): Promise<void> {
+    // No version has an ephemeral key.
+    for await (const change of store.watch(prefix)) if (change.type !== 'set' || !change.ephemeral) this.#changed()
   }
 }

@@ -162,7 +162,7 @@ it('a version goes 30 days after its successor, and the newest one stays', async
 
 it('no ticket is given twice, and a game and the keys of the library stay', async () => {
   const { enter, done } = await planOffice()
-  const { room, versions, set, restore, store } = await enter('ann')
+  const { room, versions, set, restore } = await enter('ann')
   const game = replicate(room, 'moves', { initial: 0, reduce: (count: number) => count + 1 })
   const ticket = () => done(room.counter('tickets').add(1))
   await set('comity:guests/ticket', 'valid')
@@ -173,7 +173,7 @@ it('no ticket is given twice, and a game and the keys of the library stay', asyn
   await set('comity:guests/ticket', 'revoked')
   await restore(id)
   expect([[...given, await ticket()], game.current]).toEqual([[1, 2, 3, 4], 1])
-  expect(await store()).toMatchObject({ 'comity:guests/ticket': 'revoked' })
+  expect(await done(room.store.get('comity:guests/ticket'))).toMatchObject({ value: 'revoked' })
 })
 
 it('text that was deleted on purpose is in no version once its versions are deleted', async () => {

@@ -168,7 +168,9 @@ async function openHall() {
 
   /** The list of a ticket's users is the one key that a guest may make its member write. */
   const state = async () => ({
-    store: (await bob.store.entries('')).filter(({ key }) => !/^comity:guests\/\w+\/users\//.test(key)),
+    store: (await Promise.all(['', 'comity:', 'reducer/'].map((prefix) => bob.store.entries(prefix))))
+      .flat()
+      .filter(({ key }) => !/^comity:guests\/\w+\/users\//.test(key)),
     variables: [ann, bob].map((room) => room.variable('plan').current),
     locks: await bob.locks.query(),
     isLockLost: lock.signal.aborted,

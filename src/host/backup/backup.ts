@@ -21,7 +21,7 @@ import { type Backup, encodeBackup } from './format.js'
 import { mayHaveDeletedTickets } from './old-tickets.js'
 
 export function exportOf(machine: MachineState, variables: NamedValues, documents: NamedValues): Uint8Array {
-  const lasting = listStore(machine, '').filter(({ ephemeral }) => !ephemeral)
+  const lasting = listStore(machine, null).filter(({ ephemeral }) => !ephemeral)
   lasting.sort((a, b) => a.revision - b.revision)
   return encodeBackup({
     revision: machine.appliedIndex,

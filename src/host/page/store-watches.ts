@@ -19,6 +19,7 @@ import { largeStoreKeysMax } from '../../machine/store/limits.js'
 import type { Item } from '../../machine/store/state.js'
 import { listStore } from '../../machine/store/view.js'
 import { compareStrings } from '../../shared/codec.js'
+import { isKeyUnder } from '../../shared/library-keys.js'
 import type { HostContext } from '../context.js'
 import { type Change, Changes, type ChangesBounds } from './store-changes.js'
 
@@ -117,7 +118,7 @@ export class StoreWatches {
     const { store, appliedIndex } = this.#context.machine
     for (const watch of this.#watches.values()) {
       for (const key of this.#items.keys()) {
-        const isGone = key.startsWith(watch.prefix) && !store.items.has(key)
+        const isGone = isKeyUnder(watch.prefix, key) && !store.items.has(key)
         if (isGone && watch.gone.size < largeStoreKeysMax) watch.gone.add(key)
       }
     }
@@ -211,7 +212,7 @@ export class StoreWatches {
 /** The changes with this prefix, each with its place among all changes of its entry, from 1. */
 function recordsOf(changes: readonly Change[], prefix: string) {
   return changes.flatMap(({ key, item, previous }, i) => {
-    if (!key.startsWith(prefix)) return []
+    if (!isKeyUnder(prefix, key)) return []
     const now = item && { key, value: item.value, revision: item.revision, ephemeral: item.session !== null }
     const before: StoreRecord | null = previous && { value: previous.value, revision: previous.revision }
     return [{ place: i + 1, change: { key, now, previous: before } }]

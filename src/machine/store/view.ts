@@ -1,4 +1,5 @@
 import { compareStrings } from '../../shared/codec.js'
+import { isKeyUnder } from '../../shared/library-keys.js'
 import type { MachineState } from '../state.js'
 
 /** The encoded value. Do not write to it. */
@@ -8,15 +9,15 @@ export function readStore(state: MachineState, key: string): { value: Uint8Array
 }
 
 /**
- * All keys with this prefix, in the order of code units, with their encoded values. Do not write to
- * these.
+ * The keys that a read by this prefix gives, or all keys for null, in the order of code units, with their encoded
+ * values. Do not write to these.
  */
 export function listStore(
   state: MachineState,
-  prefix: string,
+  prefix: string | null,
 ): { key: string; value: Uint8Array; revision: number; ephemeral: boolean }[] {
   return [...state.store.items]
-    .filter(([key]) => key.startsWith(prefix))
+    .filter(([key]) => prefix === null || isKeyUnder(prefix, key))
     .sort(([a], [b]) => compareStrings(a, b))
     .map(([key, { value, revision, session }]) => ({ key, value, revision, ephemeral: session !== null }))
 }

@@ -175,7 +175,7 @@ it('the list of deleted games is one key, whose size has a bound', async () => {
     using game = replicate(room, name, list)
     await table.run(Promise.all([game.dispatch('x'), game.delete()]))
   }
-  const entries = await table.run(room.store.entries())
+  const entries = await table.run(room.store.entries('reducer/'))
   expect(entries.map(({ key }) => key)).toEqual(['reducer/%deleted/state/0'])
   const text = JSON.stringify(entries[0]?.value)
   expect([text.includes('name 99'), text.includes('name 0')]).toEqual([true, false])

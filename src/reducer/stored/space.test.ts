@@ -9,13 +9,13 @@ it.each([1, 60, 5_000])('a resting game of %i actions takes three keys', async (
   const table = new Table()
   const ada = await table.open('ada', sum)
   await table.play(ada, Array(count).fill(1), count > 60 ? 500 : 1)
-  expect(await table.run(ada.room.store.entries())).toHaveLength(3)
+  expect(await table.run(ada.room.store.entries('reducer/'))).toHaveLength(3)
 })
 
 it('a game takes three keys after close(), and after a crash once another page has opened it', async () => {
   const table = new Table()
   const ada = await table.open('ada', sum)
-  const keys = () => table.run(ada.room.store.entries())
+  const keys = () => table.run(ada.room.store.entries('reducer/'))
   await table.run(ada.game.dispatch(1).then(() => ada.game.close()))
   expect(await keys()).toHaveLength(3)
   const tab = await table.open('ada', sum)
@@ -55,7 +55,7 @@ it('delete() removes all keys, and open pages begin again', async () => {
   await table.run(Promise.all([ada.game.dispatch('b'), ada.game.delete()]))
   expect(ada.game.current).toEqual([])
   await table.network.advance(5_000)
-  expect([...(await table.run(ada.room.store.entries()))]).toMatchObject([
+  expect([...(await table.run(ada.room.store.entries('reducer/')))]).toMatchObject([
     { key: 'reducer/%deleted/state/0' },
     { key: 'reducer/game/note' },
   ])

@@ -1,4 +1,5 @@
 /** Keeps the store's keys of tickets and games out of what a member shares (U7). */
+import { isLibraryKey } from '../../../shared/library-keys.js'
 import { reducerPrefixOf } from '../../../shared/reducer-copy.js'
 
 /**
@@ -23,7 +24,7 @@ function hasHiddenKey(value: unknown): value is Map<unknown, unknown> {
 }
 
 function isHidden(key: unknown): boolean {
-  return typeof key === 'string' && (key.startsWith('comity:guests/') || isOfGame(key))
+  return typeof key === 'string' && isLibraryKey(key)
 }
 
 function isOfGame(key: unknown): boolean {
