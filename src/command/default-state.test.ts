@@ -14,7 +14,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { WebSocket } from 'ws'
 import { Bench, enterMessage } from '../signaling/test-kit.js'
-import { buildProgram, type Program } from './test-program.js'
+import { buildProgram, type Program, warningsIn } from './test-program.js'
 
 const bench = new Bench()
 let program: Program
@@ -45,7 +45,7 @@ async function runOnce(): Promise<{ roomId: string | null; stderr: string }> {
   const { roomId } = (await bench.entered(cli.output.stdout.trim(), 'room', 'alice')).answer
   cli.child.kill('SIGTERM')
   expect(await cli.exited()).toBe(0)
-  return { roomId, stderr: cli.output.stderr }
+  return { roomId, stderr: warningsIn(cli.output) }
 }
 
 /** Runs a command while a page is in the room, which it founds as `roomId` if given. Resolves with the id that the server had listed. */

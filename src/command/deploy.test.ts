@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'
 import { root } from '../../scripts/tree.js'
 import { httpStorage } from '../mailbox/storage/http.js'
-import { box, copyOf, newFolder, put } from '../signaling/mailbox/test-mailbox.js'
+import { box, copyOf, put } from '../signaling/mailbox/test-mailbox.js'
 import { Bench } from '../signaling/test-kit.js'
 import { buildProgram, type Program } from './test-program.js'
 
@@ -51,8 +51,8 @@ it('the unit listens on loopback and keeps its state, unless /etc/default says o
 })
 
 it('[X5] a copy outlives a kill of the unit, and the flags serve it within their limits', async () => {
-  const [directory, copy] = [newFolder(), copyOf('copy')]
-  const unit = startUnit({ STUN: '', COMITY_MAILBOX: directory })
+  const [directory, copy] = [join(program.folder, 'rooms.mailbox'), copyOf('copy')]
+  const unit = startUnit({ STUN: '' })
   await unit.firstLine()
   await put(httpStorage({ url: unit.output.stdout, address: 'trip' }), copy)
   unit.child.kill('SIGKILL')

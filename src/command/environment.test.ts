@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'
 import { readEnvironment } from './environment.js'
-import { buildProgram, type Program } from './test-program.js'
+import { buildProgram, type Program, warningsIn } from './test-program.js'
 
 let program: Program
 beforeAll(async () => {
@@ -33,7 +33,7 @@ it('a server starts with quotes and CRLF in each setting, and uses the clean nam
   const environment = Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, `"${value}"\r`]))
   const cli = program.run(['signal'], environment)
   await cli.firstLine()
-  expect(cli.output).toEqual({ stdout: expect.stringMatching(/^ws:\/\/127\.0\.0\.1:/), stderr: '' })
+  expect([cli.output.stdout, warningsIn(cli.output)]).toEqual([expect.stringMatching(/^ws:\/\/127\.0\.0\.1:/), ''])
   expect(readdirSync(folder)).toContain('box')
 })
 

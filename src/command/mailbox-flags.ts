@@ -1,35 +1,56 @@
 /** The options of `comity signal` and `comity serve` for mailboxes. */
+import { resolve } from 'node:path'
 import { defaultMailboxLimits } from '../signaling/mailbox/limits.js'
 import { revocableConflicts } from '../signaling/server/revocable.js'
 import type { SignalingServerOptions } from '../signaling/server/server.js'
+import { prepareDefaultMailbox } from './default-mailbox.js'
 import { type readFlags, UsageError } from './mistake.js'
 
 export const mailboxFlags = {
   mailbox: { type: 'string' },
+  'no-mailbox': { type: 'boolean' },
   'mailbox-limit': { type: 'string', multiple: true },
   revocable: { type: 'boolean' },
 } as const
 
-export const mailboxHelp = `  --mailbox DIRECTORY  stores a sealed copy of each room there, for pages
-                       with the option mailbox                    COMITY_MAILBOX
+export const mailboxHelp = `  --mailbox DIRECTORY  stores a sealed copy of each room there    COMITY_MAILBOX, default .mailbox/serve,
+                                                                  or A.mailbox beside --state A.json
+  --no-mailbox         stores no copies, as with --redis          an empty COMITY_MAILBOX
   --revocable          lets each member of a private room replace its link,
-                       or delete it for everyone. Needs --mailbox COMITY_REVOCABLE=1
+                       or delete it for everyone.                 COMITY_REVOCABLE=1
   --mailbox-limit NAME=NUMBER
                        repeatable; names and defaults:
 ${Object.entries(defaultMailboxLimits)
   .map(([name, value]) => `                         ${name}=${value}`)
   .join('\n')}`
 
-/** The server's option `mailbox`, if the flags or the environment ask for one. Throws `UsageError`. */
-export function readMailbox(
+/**
+ * The server's option `mailbox`, unless it is turned off or has no place. `stateFile` is one that the user has named.
+ * Rejects with `UsageError`.
+ */
+export async function readMailbox(
   given: ReturnType<typeof readFlags<typeof mailboxFlags>>,
   { COMITY_MAILBOX }: NodeJS.ProcessEnv,
-): Pick<SignalingServerOptions, 'mailbox'> {
-  const { mailbox: directory = COMITY_MAILBOX || undefined, 'mailbox-limit': limits = [] } = given
-  if (directory === '') throw new UsageError('--mailbox: expected a directory')
-  if (directory !== undefined) return { mailbox: { directory, limits: Object.fromEntries(limits.map(readLimit)) } }
-  if (limits.length > 0) throw new UsageError('--mailbox-limit: expected --mailbox DIRECTORY too')
-  return {}
+  { stateFile, port, redis }: SignalingServerOptions & { port: number },
+  warn: (line: string) => void,
+): Promise<Pick<SignalingServerOptions, 'mailbox'>> {
+  const { mailbox: named = COMITY_MAILBOX, 'mailbox-limit': texts = [], 'no-mailbox': isOff } = given
+  if (given.mailbox === '') throw new UsageError('--mailbox: expected a directory. --no-mailbox turns mailboxes off')
+  if (isOff && given.mailbox) throw new UsageError('--no-mailbox: expected no --mailbox')
+  const limits = Object.fromEntries(texts.map(readLimit))
+  // With Redis, each process would have other copies.
+  if (isOff || named === '' || (redis && named === undefined)) {
+    if (texts.length > 0) throw new UsageError('--mailbox-limit: expected a server with mailboxes')
+    return {}
+  }
+  const directory = named ?? (await prepareDefaultMailbox(stateFile, port, warn))
+  return directory === undefined ? {} : { mailbox: { directory, limits } }
+}
+
+/** The line about mailboxes that a server prints when it has started. */
+export function describeMailbox({ mailbox, redis }: SignalingServerOptions): string {
+  if (mailbox?.directory) return `Mailboxes are in ${resolve(mailbox.directory)}`
+  return `Mailboxes are off${redis ? ', since the processes of one Redis share no folder' : ''}`
 }
 
 /** The server's option `revocable`, if the flag or the environment asks for it. `options` are its others. Throws `UsageError`. */
@@ -49,7 +70,7 @@ export function readRevocable(
   if (authorize) expect(`no --token-key-file or COMITY_TOKEN_KEY, since ${revocableConflicts.authorize}`)
   if (given.keep !== undefined) expect(`no --keep, since ${revocableConflicts.keep}`)
   if (redis) expect(`no --redis or COMITY_REDIS_URL, since ${revocableConflicts.redis}`)
-  if (!mailbox) expect('--mailbox DIRECTORY too, where the server stores the passes of rooms')
+  if (!mailbox) expect('a server with mailboxes, where it stores the passes of rooms')
   return { revocable: true }
 }
 

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { askForPass } from '../mailbox/storage/pass.js'
 import { Bench, within } from '../signaling/test-kit.js'
-import { buildProgram, type Program } from './test-program.js'
+import { buildProgram, type Program, warningsIn } from './test-program.js'
 
 const bench = new Bench()
 let program: Program
@@ -33,7 +33,7 @@ describe('comity signal', () => {
       cli.child.kill(signal)
       expect(await cli.exited()).toBe(0)
       expect((await within(alice.closed, 'close')).code).toBe(1001)
-      expect(cli.output).toMatchObject({ stderr: '' })
+      expect(warningsIn(cli.output)).toBe('')
       expect(cli.output.stdout.split('\n')).toHaveLength(2)
     },
   )
@@ -52,7 +52,7 @@ describe('comity signal', () => {
   })
 
   it.each<[string, Record<string, string>, string[]]>([
-    ['--revocable: expected --mailbox', {}, ['--revocable']],
+    ['--revocable: expected a server with mailboxes', {}, ['--revocable', '--no-mailbox']],
     ['--revocable: expected no --keep', {}, ['--revocable', '--keep', 'unused']],
     ['--revocable: expected no --token-key-file', { COMITY_TOKEN_KEY: 'k'.repeat(32) }, ['--revocable']],
     ['COMITY_REVOCABLE: expected no --redis', { COMITY_REVOCABLE: 'true' }, ['--redis', 'redis://127.0.0.1:1']],
@@ -96,7 +96,7 @@ describe('comity signal', () => {
     }
     cli.child.kill('SIGTERM')
     expect(await cli.exited()).toBe(0)
-    expect(cli.output.stderr).toBe(
+    expect(warningsIn(cli.output)).toBe(
       'comity signal: refused a page of https://old.example, which neither --origin nor ORIGINS names\n',
     )
   })
@@ -137,7 +137,7 @@ describe('comity signal', () => {
       await alice.take('registered')
       cli.child.kill('SIGTERM')
       expect(await cli.exited()).toBe(0)
-      expect(cli.output.stderr).toBe('')
+      expect(warningsIn(cli.output)).toBe('')
     }
   })
 

@@ -18,7 +18,7 @@ import { prepareDefaultState, type ServerCommand } from './default-state.js'
 import { readEnvironment } from './environment.js'
 import { keepFlags, keepHelp, readKeep } from './keep-flags.js'
 import { readKeyFile, readTokenKey } from './key-file.js'
-import { mailboxFlags, mailboxHelp, readMailbox, readRevocable } from './mailbox-flags.js'
+import { describeMailbox, mailboxFlags, mailboxHelp, readMailbox, readRevocable } from './mailbox-flags.js'
 import { readFlags, UsageError } from './mistake.js'
 
 /**
@@ -88,7 +88,7 @@ ${Object.entries(defaultSignalingLimits)
 const help = `comity signal [options]
 
 Runs a signaling server: it introduces browsers to each other, relays between those
-that cannot connect, and holds no data unless it has --mailbox or --keep.
+that cannot connect, and stores a sealed copy of each room in a mailbox.
 Prints its URL. GET /healthz tells that it runs, GET /metrics what it does.
 
 ${flagsHelp('every path')}`
@@ -101,7 +101,9 @@ export async function signal(args: readonly string[]): Promise<void> {
     return
   }
   const warn = warnAs('signal')
-  const server = await runServer(await readServerOptions(given, warn, 'signal'), null)
+  const options = await readServerOptions(given, warn, 'signal')
+  const server = await runServer(options, null)
+  warn(describeMailbox(options))
   process.stdout.write(`${server.url}\n`)
 }
 
@@ -114,7 +116,8 @@ export async function readServerOptions(
   // The server outlives the reader of its log.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
   const environment = readEnvironment()
-  const { stateFile: namedFile, ...options } = readOptions(given, environment, warn)
+  const named = readOptions(given, environment, warn)
+  const { stateFile: namedFile, ...options } = { ...named, ...(await readMailbox(given, environment, named, warn)) }
   const stateFile = options.redis ? '' : (namedFile ?? (await prepareDefaultState(command, options.port, warn)))
   return {
     ...options,
@@ -171,7 +174,6 @@ function readOptions(
           ),
         }),
     relay: !given['no-relay'],
-    ...readMailbox(given, environment),
     ...(host ? { host } : {}),
     ...(given.path === undefined ? {} : { path: given.path }),
     ...(origins.length > 0

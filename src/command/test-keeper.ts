@@ -42,7 +42,11 @@ export class Keepers {
 
   /** Resolves with the first line of output, or with the exit. */
   async run(...args: readonly string[]): Promise<KeeperProcess> {
-    const child = spawn(process.execPath, [program(), ...args], { env: {}, stdio: ['ignore', 'pipe', 'pipe'] })
+    const child = spawn(process.execPath, [program(), ...args], {
+      cwd: this.folder,
+      env: {},
+      stdio: ['ignore', 'pipe', 'pipe'],
+    })
     const exited = once(child, 'close').then(([code]) => code as number | null)
     this.#children.set(child, exited)
     let errors = ''

@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process'
+import { mkdtempSync } from 'node:fs'
 import { mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,15 +9,21 @@ import { within } from '../signaling/test-kit.js'
 
 // For tests: the program `comity` as a file that Node runs, and its processes.
 
+/** What `comity signal` has printed to stderr, without the line about mailboxes that each start has. */
+export function warningsIn({ stderr }: { readonly stderr: string }): string {
+  return stderr.replace(/^comity signal: Mailboxes are .*\n/m, '')
+}
+
 export interface Program {
   /** For files of the test. */
   readonly folder: string
-  /** `launcher`: a command that starts Node, with its arguments. */
+  /** Runs it in a new working folder. `launcher`: a command that starts Node, with its arguments. */
   run(
     args: readonly string[],
     environment?: Record<string, string>,
     launcher?: readonly string[],
   ): ReturnType<typeof start>
+  runIn(cwd: string, args: readonly string[], environment?: Record<string, string>): ReturnType<typeof start>
   killAll(): void
   remove(): Promise<void>
 }
@@ -41,16 +48,22 @@ export async function buildProgram(entry: URL = new URL('./bin.ts', import.meta.
   return {
     folder,
     run: (args, environment = {}, launcher = []) =>
-      start([...launcher, process.execPath, script, ...args], environment, children),
+      start([...launcher, process.execPath, script, ...args], environment, children, mkdtempSync(join(folder, 'cwd-'))),
+    runIn: (cwd, args, environment = {}) => start([process.execPath, script, ...args], environment, children, cwd),
     killAll: () => {
       for (const child of children.splice(0)) child.kill('SIGKILL')
     },
-    remove: () => rm(folder, { recursive: true }),
+    remove: () => rm(folder, { recursive: true, maxRetries: 5 }),
   }
 }
 
-function start([command = '', ...args]: readonly string[], env: Record<string, string>, children: ChildProcess[]) {
-  const child = spawn(command, args, { env, stdio: ['ignore', 'pipe', 'pipe'] })
+function start(
+  [command = '', ...args]: readonly string[],
+  env: Record<string, string>,
+  children: ChildProcess[],
+  cwd: string,
+) {
+  const child = spawn(command, args, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] })
   children.push(child)
   const output = { stdout: '', stderr: '' }
   let onLine = () => {}

@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { roomAddress } from '../client/secret.js'
 import { Bench, enterMessage } from '../signaling/test-kit.js'
 import { readKeyFile } from './key-file.js'
-import { buildProgram, type Program } from './test-program.js'
+import { buildProgram, type Program, warningsIn } from './test-program.js'
 
 const bench = new Bench()
 let program: Program
@@ -140,6 +140,6 @@ it('warns of quotes in the variable of the key, and in the secret of TURN', asyn
   const args = ['signal', '--state', '', '--ice-server', 'turn:127.0.0.1', '--turn-secret-file', fileWith(`'${key}'`)]
   const { output } = program.run(args, { ...loopback, COMITY_TOKEN_KEY: `"${key}"` })
   await expect
-    .poll(() => output.stderr, { timeout: 20_000 })
+    .poll(() => warningsIn(output), { timeout: 20_000 })
     .toMatch(/^comity: COMITY_TOKEN_KEY has quotes.*\ncomity: --turn-secret-file: line 1 of .* has quotes.*\n$/)
 })

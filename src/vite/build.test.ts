@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, realpathSync, writeFileSync } from 'node:fs'
+import { mkdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import process from 'node:process'
 import { build, createLogger, type InlineConfig, mergeConfig, type Plugin, type Rolldown } from 'vite'
@@ -32,21 +32,20 @@ async function buildApp(files: Record<string, string>, more: InlineConfig = {}, 
 describe('the printed command', () => {
   const page = { 'index.html': pageOf('console.log(1)') }
 
-  it("names the build's folder, and mailboxes that git ignores", async () => {
-    const { root, printed } = await buildApp(page, { build: { outDir: 'my site' } })
-    expect(printed()).toMatch(/\n {2}npx --no comity serve ['"]my site['"] --http --mailbox \.mailbox\/serve\n$/)
-    expect(existsSync(join(root, '.mailbox/.gitignore'))).toBe(true)
+  it("names the build's folder", async () => {
+    const { printed } = await buildApp(page, { build: { outDir: 'my site' } })
+    expect(printed()).toMatch(/\n {2}npx --no comity serve ['"]my site['"] --http\n$/)
   })
 
   it('is that of a signaling server for a base that comity serve does not have', async () => {
     const { printed } = await buildApp(page, { base: '/app/' })
-    expect(printed()).toMatch(/Serve dist at \/app\/.*npx --no comity signal --mailbox \.mailbox\/serve\n$/s)
+    expect(printed()).toMatch(/Serve dist at \/app\/.*npx --no comity signal\n$/s)
   })
 
   it('is that of a signaling server if a framework writes the pages, and a library has none', async () => {
     const script = { 'a.js': 'export default 1' }
     const { printed } = await buildApp(script)
-    expect(printed()).toMatch(/npx --no comity signal .*--port 4444 .*server: 'ws:\/\/127.0.0.1:4444'/s)
+    expect(printed()).toMatch(/npx --no comity signal .*--port 4444\b.*server: 'ws:\/\/127.0.0.1:4444'/s)
     const library = await buildApp(script, { build: { lib: { entry: 'a.js', formats: ['es'] } } })
     expect(library.printed()).not.toContain('npx')
   })
@@ -57,13 +56,12 @@ describe('the printed command', () => {
     ['signal', { 'a.js': 'export default 1' }, {}],
   ])('of %s ends with --revocable if the plugin has that option', async (command, files, more) => {
     const { printed } = await buildApp(files, more, { revocable: true })
-    expect(printed()).toMatch(new RegExp(` comity ${command} .*--mailbox \\.mailbox/serve --revocable\n`))
+    expect(printed()).toMatch(new RegExp(` comity ${command} .*--revocable\n`))
   })
 
   it('is left out with printCommand: false', async () => {
-    const { root, printed } = await buildApp(page, {}, { printCommand: false })
+    const { printed } = await buildApp(page, {}, { printCommand: false })
     expect(printed()).not.toContain('npx')
-    expect(existsSync(join(root, '.mailbox'))).toBe(false)
   })
 
   it("is left out by a server's build", async () => {

@@ -3,7 +3,6 @@ import { relative } from 'node:path'
 import process from 'node:process'
 import type { Plugin, ResolvedConfig } from 'vite'
 import { signalingPortDefault } from '../signaling/server/server.js'
-import { prepareMailbox } from './mailbox-folder.js'
 
 /** Without `--no`, npx would install the package `comity` of the npm registry, which is another project. */
 const program = 'npx --no comity'
@@ -21,12 +20,12 @@ export function commandHooks(revocable: boolean): Pick<Plugin, 'writeBundle' | '
     closeBundle: {
       order: 'post',
       sequential: true,
-      async handler() {
+      handler() {
         const output = written
         written = undefined
         if (output === undefined || this.meta.watchMode) return
         const config = this.environment.getTopLevelConfig()
-        if (output.hasPages) config.logger.info(await describe(output.folder, config, revocable))
+        if (output.hasPages) config.logger.info(describe(output.folder, config, revocable))
         // Astro's preview loads no plugin, so only the build can tell.
         else warnOfNoServer(config, "a framework's build", revocable)
       },
@@ -38,23 +37,21 @@ export function commandHooks(revocable: boolean): Pick<Plugin, 'writeBundle' | '
 export function warnOfNoServer({ logger }: ResolvedConfig, where: string, revocable: boolean): void {
   logger.warn(`comity: the plugin gives no server to ${where}. If your app has none, run
 
-  ${program} signal --host 127.0.0.1 --port ${signalingPortDefault} ${mailboxFlags('.mailbox/serve', revocable)}
+  ${program} signal --host 127.0.0.1 --port ${signalingPortDefault}${passFlag(revocable)}
 
 and pass { server: 'ws://127.0.0.1:${signalingPortDefault}' } to openRoom. comity({ printCommand: false }) hides this note.
 `)
 }
 
-async function describe(folder: string, { root, base }: ResolvedConfig, revocable: boolean): Promise<string> {
-  // A build does not need to write there. The command names the cause if it cannot either.
-  const mailbox = await prepareMailbox(root, 'serve').catch(() => '.mailbox/serve')
-  const [files, flags] = [argumentOf(folder), mailboxFlags(argumentOf(mailbox), revocable)]
+function describe(folder: string, { base }: ResolvedConfig, revocable: boolean): string {
+  const [files, flags] = [argumentOf(folder), passFlag(revocable)]
   if (['/', './', ''].includes(base))
-    return `\nServe this build, with signaling and mailboxes:\n\n  ${program} serve ${files} --http ${flags}\n`
-  return `\nServe ${files} at ${base}, and let that host pass /signal on to this server:\n\n  ${program} signal ${flags}\n`
+    return `\nServe this build, with signaling and mailboxes:\n\n  ${program} serve ${files} --http${flags}\n`
+  return `\nServe ${files} at ${base}, and let that host pass /signal on to this server:\n\n  ${program} signal${flags}\n`
 }
 
-function mailboxFlags(folder: string, revocable: boolean): string {
-  return `--mailbox ${folder}${revocable ? ' --revocable' : ''}`
+function passFlag(revocable: boolean): string {
+  return revocable ? ' --revocable' : ''
 }
 
 /** A path as one argument of the shell that has started the build. */

@@ -230,8 +230,8 @@ describe('in middleware mode', () => {
   }
 
   it('prints the command of a server, and its address for the page', async () => {
-    expect(await warningsOf({})).toMatch(/npx --no comity signal .*--port 4444 .*server: 'ws:\/\/127.0.0.1:4444'/s)
-    expect(await warningsOf({}, { revocable: true })).toContain('--mailbox .mailbox/serve --revocable\n')
+    expect(await warningsOf({})).toMatch(/npx --no comity signal .*--port 4444\b.*server: 'ws:\/\/127.0.0.1:4444'/s)
+    expect(await warningsOf({}, { revocable: true })).toContain('--port 4444 --revocable\n')
     expect(await warningsOf({}, { printCommand: false })).toBe('')
   })
 

@@ -1,10 +1,11 @@
 /** Lets the HTTP servers of `vite dev` and `vite preview` answer `/signal`, with mailboxes. */
 import type { Server } from 'node:http'
 import type { CommonServerOptions, HttpServer, Plugin, ResolvedConfig } from 'vite'
+import { prepareMailbox } from '../signaling/mailbox/project-folder.js'
 import { createSignalingServer } from '../signaling/server/server.js'
 import { warnOfNoServer } from './command.js'
 import { guard } from './guard.js'
-import { hideMailboxes, prepareMailbox } from './mailbox-folder.js'
+import { hideMailboxes } from './mailbox-folder.js'
 
 /** The default of `openRoom` and of `comity serve`. Neither follows Vite's `base`. */
 const path = '/signal'

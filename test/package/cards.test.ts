@@ -37,7 +37,6 @@ beforeAll(async () => {
   await project.install((await pack(project.folder)).tarball)
   await project.run('npm', 'run', 'build')
   const args = [project.own('comity'), 'serve', 'dist', '--host', '127.0.0.1', '--port', '0', '--state', '']
-  args.push('--mailbox', '.mailbox/serve')
   const env = { XDG_STATE_HOME: join(project.folder, 'state') }
   const child = spawn(process.execPath, args, { cwd: project.folder, env, stdio: ['ignore', 'pipe', 'inherit'] })
   server = child

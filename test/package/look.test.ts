@@ -80,7 +80,7 @@ describe.each([
     app.write(main, app.read(main) + exposeVersions)
     await app.run(ours('vite'), 'build')
     const port = String(await freePort())
-    const serve = ['serve', 'dist', '--http', '--host', '127.0.0.1', '--port', port, '--mailbox', '.mailbox/serve']
+    const serve = ['serve', 'dist', '--http', '--host', '127.0.0.1', '--port', port]
     url = await app.start(comityOf(app), serve, `http://127.0.0.1:${port}/`)
   })
   afterAll(() => app?.remove())

@@ -91,7 +91,7 @@ it(
     writeFileSync(join(folder, 'index.html'), '<title>game</title>')
     writeFileSync(join(folder, 'game.wasm.br'), brotliCompressSync(emptyModule))
     writeFileSync(join(folder, 'game.wasm.gz'), gzipSync(emptyModule))
-    const args = ['serve', folder, '--host', '127.0.0.1', '--state', '']
+    const args = ['serve', folder, '--host', '127.0.0.1', '--state', '', '--no-mailbox']
     const served = new URL(await start(root, 'scripts/run.mjs', 'src/command/bin.ts', ...args))
     const route = `127.0.0.1:${await mapPort(Number(served.port))}/rooms/a%2Fb`
 

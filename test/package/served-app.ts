@@ -39,7 +39,7 @@ export function serveApp(write: (app: Project) => void): ServedApp {
     write(app)
     await app.run(ours('vite'), 'build')
     const port = String(await freePort())
-    const serve = ['serve', 'dist', '--http', '--host', '127.0.0.1', '--port', port, '--mailbox', '.mailbox/serve']
+    const serve = ['serve', 'dist', '--http', '--host', '127.0.0.1', '--port', port]
     const program = join(app.folder, 'node_modules/comity/dist/command/bin.js')
     served.url = await app.start(program, serve, `http://127.0.0.1:${port}/`)
     browser = await chromium.launch({ executablePath: testChromium(), args: [...chromiumArgs] })

@@ -179,7 +179,7 @@ it("with the base '/', opens at a route of comity serve and of vite preview, als
   app.write('vite.config.ts', config.replace("base: './'", "base: '/'"))
   await deploy('VITE_SIGNALING=/signal', 'first')
   for (const command of [
-    [comityOf(app), 'serve', 'site/app', '--http', '--mailbox', '.mailbox/serve', '--state', ''],
+    [comityOf(app), 'serve', 'site/app', '--http', '--state', ''],
     [ours('vite'), 'preview', '--outDir', 'site/app'],
   ]) {
     const url = await start(...command)

@@ -4,6 +4,7 @@ import { existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import process from 'node:process'
 import { readEnvironment } from '../environment.js'
+import { describeMailbox } from '../mailbox-flags.js'
 import { readArguments, UsageError } from '../mistake.js'
 import { flagsHelp, readServerOptions, runServer, flags as signalFlags, warnAs } from '../signal.js'
 import { addressesOf, describeAddresses, isLoopback } from './addresses.js'
@@ -23,7 +24,7 @@ const flags = { http: { type: 'boolean' }, cert: { type: 'string' }, key: { type
 
 const help = `comity serve DIRECTORY [options]
 
-Serves the files of DIRECTORY and a signaling server at /signal, over https on one port.
+Serves the files of DIRECTORY and a signaling server with mailboxes at /signal, over https on one port.
 A navigation to a path without a file gets index.html, and plain http is redirected.
 Prints the address and its QR code. Needs the packages selfsigned and qr, except with --http.
 GET /healthz tells that it runs. GET /metrics answers only on loopback.
@@ -67,7 +68,7 @@ export async function serve(args: readonly string[]): Promise<void> {
   const onRequest = await serveFiles(directory)
   if (given.http) {
     const { url } = await runServer(options, { https: createHttp(), onRequest })
-    process.stdout.write(`http://${new URL(url).host}/\n\n${plainNotice}`)
+    process.stdout.write(`http://${new URL(url).host}/\n\n${plainNotice}${describeMailbox(options)}\n`)
     return
   }
   const addresses = addressesOf(options.host)
@@ -78,7 +79,8 @@ export async function serve(args: readonly string[]): Promise<void> {
   const server = await runServer(options, { https, onRequest })
   const port = Number(new URL(server.url).port || 443)
   const description = await describeAddresses(names, port, process.stdout.isTTY)
-  process.stdout.write(description + (named ? dnsNotice(names, addresses) : ownCertificateNotice))
+  const notice = named ? dnsNotice(names, addresses) : ownCertificateNotice
+  process.stdout.write(`${description}${notice}${describeMailbox(options)}\n`)
 }
 
 /** A line for the terminal if the first name comes from the certificate alone, since it may be another machine's. */

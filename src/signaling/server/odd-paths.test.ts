@@ -28,7 +28,7 @@ test.each([
   // Windows allows no colon in a name.
   ...(process.platform === 'win32' ? [] : [['s3://ann:sesame@bucket/boxes', 'URL']]),
 ])('[X5] the directory %s gets a warning with the cause and the absolute path', async (path, cause) => {
-  const [line, ...more] = await warningsOf(readMailbox({}, { COMITY_MAILBOX: path }))
+  const [line, ...more] = await warningsOf(await readMailbox({}, { COMITY_MAILBOX: path }, { port: 0 }, expect.fail))
   expect([line, more]).toEqual([expect.stringContaining(cause), []])
   expect(line).toContain(resolve(path).replace('ann:sesame@', '***@'))
   expect(line).not.toContain('sesame')
