@@ -73,7 +73,7 @@ function receive(author: string, values: Readonly<Record<string, unknown>>, over
 }
 
 function open<T = unknown>(prefix = 'item/', options?: Pick<VariableOptions<T>, 'conflict'>): VariableMap<T> {
-  return new RoomVariableMap<T>(scope, page, prefix, options)
+  return new RoomVariableMap<T>(scope, page, prefix, { until: 'local', ...options })
 }
 
 describe('a map of variables', () => {
