@@ -97,7 +97,7 @@ async function measure(run: Run, { rows, costs, notes, problems }: Measured): Pr
   stops.push(() => server.close())
   const [signaling, secret] = [server.url, await createSecret('audience')]
   // This peer leads, so the page has to renew its lease over a link, and would lose its lock to it.
-  const rival = await join('audience', { signaling, secret, webrtc: true, onWaiting: () => {} })
+  const rival = await join('audience', { create: true, signaling, secret, webrtc: true, onWaiting: () => {} })
   stops.push(() => rival.leave())
   const hubs = [await openHub(run), await openHub(run)] as const
   const [member, bare] = hubs

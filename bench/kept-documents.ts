@@ -127,7 +127,7 @@ async function withKeeper<T>(directory: string, work: (keeper: KeeperProcess) =>
 
 /** Joins as a new peer, and runs the work once the document is synced. */
 async function visit<T>(signaling: string, name: string, work: (provider: ComityProvider) => Promise<T>): Promise<T> {
-  const room = await join('minutes', { signaling, onWaiting: () => {} })
+  const room = await join('minutes', { create: true, signaling, onWaiting: () => {} })
   const provider = new ComityProvider(room, name, new Doc())
   await new Promise((resolve) => provider.once('synced', resolve))
   return work(provider).finally(() => room.leave())

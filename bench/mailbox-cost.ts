@@ -69,7 +69,7 @@ function comityMembers(problems: Set<string>): Enter {
     // The peers of a process share one socket for each URL.
     const signaling = `${url}?member=${++members}`
     const options = { signaling, secret, webrtc: true, iceServers: [], mailbox: mailbox(url) }
-    const room = await createNodeRooms().join(name, { ...options, partition: 'reopen' })
+    const room = await createNodeRooms().join(name, { create: true, ...options, partition: 'reopen' })
     observeMailbox(room).subscribe(({ state, error }) => {
       if (error || state === 'unused') problems.add(error?.message ?? 'a room does not use its mailbox')
     })

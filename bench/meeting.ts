@@ -87,7 +87,13 @@ async function countIdle(url: string, seconds: number): Promise<Table> {
 
 /** Without the server's relay, so that both ways wait for WebRTC. */
 function enter(name: string, signaling: NonNullable<JoinOptions['signaling']>): Promise<Room> {
-  return createNodeRooms().join(name, { signaling, serverRelay: false, iceServers: [], onWaiting: () => {} })
+  return createNodeRooms().join(name, {
+    create: true,
+    signaling,
+    serverRelay: false,
+    iceServers: [],
+    onWaiting: () => {},
+  })
 }
 
 /** Each subscription dials, as a page that has just loaded does. */

@@ -34,7 +34,12 @@ export async function benchReducer(rounds: number): Promise<Part> {
   const server = await createSignalingServer({ host: '127.0.0.1', port: 0, settleMs: 0 })
   const rooms: Room[] = []
   const enter = async (name: string): Promise<{ room: Room; game: Game }> => {
-    const room = await createNodeRooms().join(name, { signaling: server.url, iceServers: [], webrtc: false })
+    const room = await createNodeRooms().join(name, {
+      create: true,
+      signaling: server.url,
+      iceServers: [],
+      webrtc: false,
+    })
     const game = replicate(room, 'board', rules)
     await game.loaded
     rooms.push(room)

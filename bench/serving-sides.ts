@@ -58,6 +58,7 @@ export function comitySide(folder: string, voters: 'all' | 'keepers' = 'all', re
       // The peers of a process share one socket for each URL.
       const signaling = `${url}?member=${++members}`
       const room = await createNodeRooms().join(name, {
+        create: true,
         signaling,
         secret: await secretOf(name),
         webrtc: true,
@@ -69,7 +70,7 @@ export function comitySide(folder: string, voters: 'all' | 'keepers' = 'all', re
     },
     async write(signaling, name, text) {
       const secret = await secretOf(name)
-      const room = await join(name, { signaling, secret, webrtc: false })
+      const room = await join(name, { create: true, signaling, secret, webrtc: false })
       const provider = new ComityProvider(room, 'text', new Doc())
       provider.doc.getText().insert(0, text)
       tickets.set(name, await serveGuests(room).invite())

@@ -12,7 +12,7 @@ if (!signaling || !name) {
 }
 
 const me = `Node ${process.pid}`
-const room = await join(name, { signaling, state: me, create: false }).catch((error: Error) => {
+const room = await join(name, { signaling, state: me }).catch((error: Error) => {
   console.error(error.message)
   process.exit(1)
 })

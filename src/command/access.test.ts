@@ -24,7 +24,7 @@ function createOperator(token: string) {
 
 async function joinAs(user: string, signaling: string): Promise<Room> {
   const options = { signaling, admission: 'server', token: () => user, onWaiting: () => {} } as const
-  const room = await createNodeRooms().join('plans', options)
+  const room = await createNodeRooms().join('plans', { create: true, ...options })
   onTestFinished(() => room.leave())
   return room
 }

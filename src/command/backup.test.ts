@@ -35,8 +35,8 @@ it('copies a private room into an open one, at a server with tokens', async () =
     directory: joinPath(folder, 'rooms'),
     token: () => createToken({ key, room, ttl: 600_000 }),
   })
-  const old = await join('old', { ...options(await roomAddress('old', secret)), secret })
-  const next = await join('new', options('new'))
+  const old = await join('old', { create: true, ...options(await roomAddress('old', secret)), secret })
+  const next = await join('new', { create: true, ...options('new') })
   onTestFinished(() => Promise.all([old.leave(), next.leave()]).then(() => server.close()))
   await Promise.all([old.store.set('a', 1), old.store.set('b', 2), old.variable('v').set(3), next.store.set('b', 0)])
   const file = joinPath(folder, 'backup')
@@ -77,7 +77,7 @@ it('copies the Yjs documents of a kept room', async () => {
   })
   onTestFinished(() => server.close())
   const edit = async (name: string, text: string) => {
-    const room = await join(name, { signaling: server.url, webrtc: false })
+    const room = await join(name, { create: true, signaling: server.url, webrtc: false })
     const provider = new ComityProvider(room, 'notes', new Doc())
     await new Promise((resolve) => provider.once('synced', resolve))
     provider.doc.getText().insert(0, text)

@@ -28,7 +28,7 @@ async function serve(): Promise<string> {
 /** Ann wins the seat in a kept room and leaves. Then the keeper gets that signal. */
 async function desert(signaling: string, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
   const keeper = await keep(signaling)
-  const ann = await join('hall', { signaling, webrtc: false })
+  const ann = await join('hall', { create: true, signaling, webrtc: false })
   await vi.waitFor(() => expect(ann.members.current.find(({ keeper }) => keeper)?.peerId).toBe(ann.leader), patiently)
   expect(await book(ann)).toBe(true)
   await ann.leave()
@@ -38,7 +38,7 @@ async function desert(signaling: string, signal: 'SIGTERM' | 'SIGKILL'): Promise
 /** Resolves with Ben's booking once he has heard why he waits. */
 async function waitingBen(signaling: string): Promise<{ booked: Promise<boolean> }> {
   const onWaiting = vi.fn()
-  const booked = join('hall', { signaling, webrtc: false, onWaiting }).then((ben) =>
+  const booked = join('hall', { create: true, signaling, webrtc: false, onWaiting }).then((ben) =>
     book(ben).finally(() => ben.leave()),
   )
   const told = { reason: 'no-member', missing: [], message: expect.stringContaining('a keeper has stored this room') }

@@ -22,7 +22,7 @@ async function serve(options: SignalingServerOptions = {}): Promise<string> {
 }
 
 async function visit(name: string, options: NodeJoinOptions): Promise<Room> {
-  const room = await join(name, { webrtc: false, onWaiting: () => {}, ...options })
+  const room = await join(name, { create: true, webrtc: false, onWaiting: () => {}, ...options })
   onTestFinished(() => room.leave())
   return room
 }

@@ -33,7 +33,7 @@ async function serve(keep: Partial<KeepOptions> = {}) {
   endings.push(() => server.close())
   const visit = async (more: NodeJoinOptions & { room?: string } = {}) => {
     const { room: name = 'minutes', ...options } = more
-    const room = await join(name, { signaling: server.url, webrtc: false, ...options })
+    const room = await join(name, { create: true, signaling: server.url, webrtc: false, ...options })
     endings.push(() => room.leave())
     const open = async (name = 'notes') => {
       const doc = new Y.Doc()

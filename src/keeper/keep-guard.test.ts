@@ -184,7 +184,8 @@ it('[W3] damaged messages and odd values of a member leave the keeper serving, a
 
 it('a Node peer without a keeper warns of a message that it cannot decode, and goes on', async () => {
   const server = await createSignalingServer({ port: 0, host: '127.0.0.1' })
-  const join = (): Promise<Room> => createNodeRooms().join('open', { signaling: server.url, webrtc: false })
+  const join = (): Promise<Room> =>
+    createNodeRooms().join('open', { create: true, signaling: server.url, webrtc: false })
   const [ann, bob] = [await join(), await join()]
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
   onTestFinished(async () => {

@@ -47,7 +47,7 @@ async function serve(keep: Partial<KeepOptions> = {}, options: SignalingServerOp
     // A `join` that a failed test leaves pending would fail each later test of that room.
     const stop = new AbortController()
     endings.push(async () => stop.abort())
-    const room = await join(name, { signaling: server.url, webrtc: false, signal: stop.signal, ...more })
+    const room = await join(name, { create: true, signaling: server.url, webrtc: false, signal: stop.signal, ...more })
     endings.push(() => room.leave())
     return room
   }

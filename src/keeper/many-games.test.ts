@@ -14,7 +14,7 @@ async function warningsOfGames(room: Room) {
 }
 
 it('a Node peer with twelve games is not warned of a leak', async () => {
-  const room = await join('hall')
+  const room = await join('hall', { create: true })
   onTestFinished(() => room.leave())
   expect(await warningsOfGames(room)).toEqual([])
 })

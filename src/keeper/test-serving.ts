@@ -62,6 +62,7 @@ export async function startOffice(first: Partial<KeepOptions> = {}, options: Sig
   async function edit(address: string, options: NodeJoinOptions = {}) {
     const { name = address, ...access } = secrets.get(address) ?? {}
     const room = await createNodeRooms().join(name, {
+      create: true,
       signaling: server.url,
       webrtc: false,
       admission,

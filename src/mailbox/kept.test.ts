@@ -32,7 +32,13 @@ it.each(['without', 'with'])(
     storage.before = (call) => call === 'put' && Promise.reject(new Error('down'))
     async function enter() {
       const more = how === 'with' && ({ partition: 'reopen', mailbox: mailbox(storage) } as const)
-      const room = await join('trip', { defaults: '2027-02', signaling: server.url, webrtc: false, ...more })
+      const room = await join('trip', {
+        create: true,
+        defaults: '2027-02',
+        signaling: server.url,
+        webrtc: false,
+        ...more,
+      })
       const provider = new ComityProvider(room, 'notes', new Doc())
       await until(() => expect(provider.synced).toBe(true))
       return { room, note: provider.doc.getText(), day: room.variable('day'), saving: observeSaving(room) }

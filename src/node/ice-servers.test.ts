@@ -19,7 +19,11 @@ async function serve(options: SignalingServerOptions = {}) {
 }
 
 async function enter(options: NodeJoinOptions): Promise<Room> {
-  const room = await createNodeRooms().join('room', { ...options, signal: AbortSignal.timeout(patiently.timeout) })
+  const room = await createNodeRooms().join('room', {
+    create: true,
+    ...options,
+    signal: AbortSignal.timeout(patiently.timeout),
+  })
   onTestFinished(() => room.leave())
   return room
 }

@@ -11,8 +11,8 @@ export type { NodeForgetOptions, NodeJoinOptions } from './rooms.js'
 const rooms = createNodeRooms()
 
 /**
- * Joins the room of this name, or founds it, as `join` does in a page. The peer keeps the process
- * alive until `room.leave()`. Calls with the same room, `directory` and `webrtc` share one peer.
+ * Joins the room of this name, as `join` does in a page. It founds the room only with a `directory` or
+ * `create: true`. The peer keeps the process alive until `room.leave()`. Calls with the same room, `directory` and `webrtc` share one peer.
  *
  * Rejects as in a page. A directory that is in use, read-only, full or damaged, or that lacks the
  * package `lmdb`, gives a `StorageError`; required WebRTC without `node-datachannel` an

@@ -11,7 +11,7 @@ import { useQuickTime } from './test-time.js'
 
 /** Joins as a process of its own would. */
 async function enter(options: NodeJoinOptions): Promise<Room> {
-  const room = await createNodeRooms().join('room', options)
+  const room = await createNodeRooms().join('room', { create: true, ...options })
   onTestFinished(() => room.leave())
   return room
 }
@@ -21,6 +21,33 @@ async function serve(options: SignalingServerOptions = {}) {
   onTestFinished(() => server.close())
   return server
 }
+
+it('a script without a directory founds no room, says why, and enters when a member comes', async () => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  const { url: signaling } = await serve()
+  const told: Waiting[] = []
+  const scripts = [{ signaling }, { signaling, onWaiting: (why: Waiting) => told.push(why) }].map(async (options) => {
+    const room = await createNodeRooms().join('room', options)
+    await room
+      .counter('runs')
+      .add(1)
+      .finally(() => room.leave())
+  })
+  const message = expect.stringMatching(/storage.*directory.*create: true/)
+  await vi.waitFor(() => expect(told).toContainEqual({ reason: 'no-member', missing: [], message }), 30_000)
+  await vi.waitFor(() => expect(warn).toHaveBeenCalledWith(message), 30_000)
+
+  const member = await enter({ signaling, directory: temporaryPath() })
+  await Promise.all(scripts)
+  expect(await member.counter('runs').get()).toBe(2)
+})
+
+it('a script without a directory or signaling says why it waits', async () => {
+  const stop = new AbortController()
+  const onWaiting = ({ message }: Waiting) => message && stop.abort(new Error(message))
+  await expect(createNodeRooms().join('room', { onWaiting, signal: stop.signal })).rejects.toThrow('create: true')
+})
 
 it.each([
   ['server-relay', 'an open', { webrtc: false }],

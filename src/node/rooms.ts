@@ -26,6 +26,11 @@ export interface NodeJoinOptions<P = DeclaredState> extends Omit<JoinOptions<P>,
    */
   directory?: string
   /**
+   * Whether this peer founds the room if it finds no member. A room that is founded in memory ends with its voters.
+   * Default: true with a `directory`. Without one the call waits for a member, and `onWaiting` says why.
+   */
+  create?: boolean
+  /**
    * True: direct links are required, which need the package `node-datachannel` and the main thread. False:
    * the signaling server carries all frames, encrypted. Default: direct links where they are possible.
    */
@@ -76,8 +81,11 @@ export function createNodeRooms(more: Partial<Joining> = {}): NodeRooms {
       if (webrtc === false && rest['serverRelay'] === false)
         throw new TypeError('options: expected webrtc or serverRelay, since no link is left without both')
       const path = directory === undefined ? null : pathOf(directory)
+      // A room that a process founds in memory ends with it, and takes the acknowledged writes along.
+      const create = options.create ?? path !== null
       const { linger = 0 } = options
-      return pageOf({ directory: path, webrtc }).join(room, { ...rest, linger, storage: path ? 'indexeddb' : 'memory' })
+      const storage = path ? 'indexeddb' : 'memory'
+      return pageOf({ directory: path, webrtc }).join(room, { ...rest, create, linger, storage })
     },
 
     async forget(room, options) {

@@ -17,7 +17,7 @@ async function relay(...given: Parameters<typeof startRelay>) {
 
 async function visit(options: NostrOptions) {
   const signaling = nostr({ WebSocket, onRefusal: () => {}, ...options })
-  const room = await createNodeRooms().join('minutes', { signaling, secret, onWaiting: () => {} })
+  const room = await createNodeRooms().join('minutes', { create: true, signaling, secret, onWaiting: () => {} })
   onTestFinished(() => room.leave())
   return room
 }

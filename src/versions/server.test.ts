@@ -11,7 +11,7 @@ it('each request has the token of the room', async () => {
   const authorize = vi.fn(({ token }: { token?: string | undefined }) => token === 'valid')
   const { url } = await start({ mailbox: { directory: newFolder() }, authorize })
   const options = { signaling: url, mailbox: mailbox(url), token: () => 'valid' }
-  const room = await join('trip', { ...usual, secret: await createSecret('trip'), ...options })
+  const room = await join('trip', { create: true, ...usual, secret: await createSecret('trip'), ...options })
   onTestFinished(() => room.leave())
   const versions = keepVersions(room)
   await room.store.set('day', 'Monday')
@@ -24,7 +24,7 @@ it('each request has the token of the room', async () => {
 
 it('a room with a keeper says so, in each call and in `onError`', async () => {
   const { url } = await start({ keep: { directory: newFolder(), log() {} } })
-  const room = await join('trip', { ...usual, signaling: url, mailbox: mailbox(url) })
+  const room = await join('trip', { create: true, ...usual, signaling: url, mailbox: mailbox(url) })
   onTestFinished(() => room.leave())
   const refusal = { name: 'MailboxError', reason: 'no-mailbox', message: expect.stringContaining('keeper') }
   expect(await new Promise((onError) => keepVersions(room, { onError }))).toMatchObject(refusal)

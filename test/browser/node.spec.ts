@@ -21,7 +21,7 @@ const test = base.extend<{ enter: (room: string, options: NodeJoinOptions, isSto
     const directory = mkdtempSync(join(tmpdir(), 'comity-node-'))
     const rooms: Room[] = []
     await use(async (name, options, isStored = false) => {
-      const room = await createNodeRooms().join(name, { ...options, ...(isStored && { directory }) })
+      const room = await createNodeRooms().join(name, { create: true, ...options, ...(isStored && { directory }) })
       rooms.push(room)
       return room
     })

@@ -45,7 +45,7 @@ it(`[U8] a member outlives ${authors * rounds * documents} damaged updates with 
   onTestFinished(() => server.close())
   const meeting = { signaling: server.url, iceServers: [], onWaiting() {} }
   const secret = await createSecret('hall')
-  const join = () => createNodeRooms().join('hall', { ...meeting, secret })
+  const join = () => createNodeRooms().join('hall', { create: true, ...meeting, secret })
   const [ann, bob] = [await join(), await join()]
   for (const room of [ann, bob]) onTestFinished(() => room.leave())
   const errors: unknown[] = []

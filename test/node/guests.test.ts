@@ -27,7 +27,7 @@ async function startServer(options: Partial<SignalingServerOptions> = {}) {
 }
 
 async function serve(secret: string, joining: NodeJoinOptions, options: ServeOptions = {}) {
-  const room = await createNodeRooms().join('hall', { secret, ...joining })
+  const room = await createNodeRooms().join('hall', { create: true, secret, ...joining })
   onTestFinished(() => room.leave())
   const errors: ComityError[] = []
   const title = new ObservableValue('first')

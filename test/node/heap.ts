@@ -32,7 +32,7 @@ const server = await createSignalingServer({
   },
 })
 const access = { signaling: server.url, webrtc: false }
-const founder = await join(name, { ...access, secret })
+const founder = await join(name, { create: true, ...access, secret })
 const ticket = await server.withRoom(address, ({ guests }) => guests.invite())
 await founder.leave()
 
@@ -46,7 +46,7 @@ const uses = {
     while (server.metrics().peers > 0) await setTimeout(2)
   },
   async 'a Node peer'() {
-    const room = await join('alone', { linger: 0 })
+    const room = await join('alone', { create: true, linger: 0 })
     lastPeer = new WeakRef(peerOf(room))
     await useFeatures(room)
     await room.leave()

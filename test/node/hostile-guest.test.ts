@@ -45,7 +45,7 @@ async function openHall() {
   const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
   const rtc = (await loadWebRtc()) as RtcClasses
   const secret = await createSecret('hall')
-  const join = () => createNodeRooms().join('hall', { secret, signaling: server.url, webrtc: true })
+  const join = () => createNodeRooms().join('hall', { create: true, secret, signaling: server.url, webrtc: true })
   const [ann, bob] = [await join(), await join()]
   const [provider, bobs] = [new ComityProvider(ann, 'text', new Y.Doc()), new ComityProvider(bob, 'text', new Y.Doc())]
   const diary = new ComityProvider(ann, 'diary', new Y.Doc())

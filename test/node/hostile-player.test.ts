@@ -34,7 +34,13 @@ async function openClub() {
   const errors: unknown[] = []
   const onError = (error: unknown): void => void errors.push(error)
   const join = async (user: string) => {
-    const room = await createNodeRooms().join('club', { secret, user, signaling: server.url, webrtc: false })
+    const room = await createNodeRooms().join('club', {
+      create: true,
+      secret,
+      user,
+      signaling: server.url,
+      webrtc: false,
+    })
     return { room, guests: serveGuests(room, { onError }) }
   }
   const members = [await join('laptop'), await join('tablet')] as const

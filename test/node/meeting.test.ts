@@ -15,7 +15,7 @@ const patiently = { timeout: 60_000, interval: 100 }
 const secret = await today.createSecret('hall')
 
 async function enter(signaling: today.SignalingTransport, rooms: Pick<typeof today, 'join'> = createNodeRooms()) {
-  const room = await rooms.join('hall', { signaling, secret, iceServers: [], onWaiting() {} })
+  const room = await rooms.join('hall', { create: true, signaling, secret, iceServers: [], onWaiting() {} })
   onTestFinished(() => room.leave())
   return room
 }

@@ -16,7 +16,7 @@ it.runIf(isThorough).each([
   const relay = await startRelay(policy())
   onTestFinished(() => relay.close())
   const options = () => ({ signaling: nostr({ relays: [relay.url], WebSocket }), iceServers: [], onWaiting() {} })
-  const room = await createNodeRooms().join('hall', { secret: await createSecret('hall'), ...options() })
+  const room = await createNodeRooms().join('hall', { create: true, secret: await createSecret('hall'), ...options() })
   onTestFinished(() => room.leave())
   const guests = serveGuests(room)
   const ticket = await guests.invite()

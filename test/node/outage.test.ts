@@ -11,7 +11,7 @@ const patiently = { timeout: 50_000, interval: 100 }
 
 /** Joins as a process of its own would. */
 async function enter({ onTestFinished }: TestContext, options: NodeJoinOptions): Promise<Room> {
-  const room = await createNodeRooms().join('room', { webrtc: false, ...options })
+  const room = await createNodeRooms().join('room', { create: true, webrtc: false, ...options })
   onTestFinished(() => room.leave())
   return room
 }

@@ -63,7 +63,7 @@ const stories: Record<string, (options: Options) => Promise<void>> = {
   async kept(options) {
     const { thread, result } = await inThread('keep', options)
     if (typeof result !== 'string') return say(result)
-    await jobs.visit({ signaling: result })
+    await jobs.visit({ signaling: result, create: true })
     const room = await join('room', { signaling: result, onWaiting() {} })
     say({ visits: await room.counter('visits').add(1), links: room.members.current.flatMap(({ link }) => link ?? []) })
     await room.leave()

@@ -54,7 +54,7 @@ const script = (signaling: string, work = '') => `
   import { ComityProvider } from 'comity/yjs'
   import { Doc } from 'yjs'
 
-  const room = await join('minutes', { signaling: ${JSON.stringify(signaling)} })
+  const room = await join('minutes', { signaling: ${JSON.stringify(signaling)}, create: true })
   const provider = new ComityProvider(room, 'minutes', new Doc())
   const text = provider.doc.getText()
   await new Promise((resolve) => provider.once('synced', resolve))
@@ -159,7 +159,7 @@ it(
       import { ComityProvider } from 'comity/yjs'
       import { Doc } from 'yjs'
 
-      const room = await join('minutes', { signaling: ${JSON.stringify(signaling)}, onWaiting() {} })
+      const room = await join('minutes', { create: true, signaling: ${JSON.stringify(signaling)}, onWaiting() {} })
       console.log('joined')
       for await (const pid of createInterface(process.stdin)) {
         const provider = new ComityProvider(room, 'minutes', new Doc())
@@ -215,7 +215,7 @@ it("a Doc of require('yjs') is refused with the remedy, which works", async () =
     'required.cjs',
     `async function main() {
       const [{ join }, { ComityProvider }] = [await import('comity/node'), await import('comity/yjs')]
-      const room = await join('alone')
+      const room = await join('alone', { create: true })
       try {
         new ComityProvider(room, 'notes', new (require('yjs').Doc)())
       } catch (error) {

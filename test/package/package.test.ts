@@ -308,7 +308,7 @@ describe('in Node', () => {
   it('has a Node peer that works without the optional packages, and names the one that it lacks', async () => {
     const { status, stdout, text } = await consumer.node(`
       const { join } = await import('comity/node')
-      const room = await join('alone')
+      const room = await join('alone', { create: true })
       console.log(await room.locks.request('door', () => 'held'))
       await room.leave()
       await join('alone', { directory: 'rooms' }).catch((error) => console.log(error.message))`)

@@ -32,7 +32,7 @@ async function outcomeOf(project: Project, script: string): Promise<string> {
 
 const visit = (options: string): string => `
   const { join } = await import('comity/node')
-  const room = await join('alone', ${options})
+  const room = await join('alone', { create: true, ...${options} })
   console.log(await room.locks.request('door', () => 'held'))
   await room.leave()`
 

@@ -38,7 +38,7 @@ async function serve(options: SignalingServerOptions): Promise<SignalingServer> 
 }
 
 async function visit(options: NodeJoinOptions): Promise<Room> {
-  const room = await join('minutes', { webrtc: false, ...options })
+  const room = await join('minutes', { create: true, webrtc: false, ...options })
   onTestFinished(() => room.leave())
   return room
 }

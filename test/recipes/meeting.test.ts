@@ -41,7 +41,9 @@ async function meet(quote: string, given: Record<string, unknown>): Promise<void
   const secret = await createSecret('minutes')
   const rooms: Room[] = []
   for (const turn of [0, 1]) {
-    const names = { ...given, join: createNodeRooms().join, secret, iceServers: [] }
+    // The block is a page's, which founds a room by default.
+    const join = (name: string, options: object) => createNodeRooms().join(name, { create: true, ...options })
+    const names = { ...given, join, secret, iceServers: [] }
     const room = await evaluate<Room>(blockOf(manual, quote), names, 'room')
     onTestFinished(() => room.leave())
     rooms.push(room)

@@ -98,7 +98,8 @@ it('[U9] a page gives its server the secret, which then serves guests without an
   ]
   expect([refused.map(({ status }) => status), rooms.size]).toEqual([[401, 400, 400], 0])
 
-  const forPage = { fetch, join: createNodeRooms().join, signaling }
+  const asPage = (name: string, options: object) => createNodeRooms().join(name, { create: true, ...options })
+  const forPage = { fetch, join: asPage, signaling }
   const { room, secret } = await evaluate<{ room: Room; secret: string }>(
     blockOf(page, "fetch('/api/rooms'"),
     forPage,

@@ -16,7 +16,7 @@ it.for(releaseNames.filter(isDue).filter(isInHistory))(
     const server = await old.createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
     onTestFinished(() => server.close())
     const options = { signaling: server.url, webrtc: true, onWaiting: () => {} }
-    const room = await today.join('hall', { ...options, secret: await today.createSecret('hall') })
+    const room = await today.join('hall', { create: true, ...options, secret: await today.createSecret('hall') })
     onTestFinished(() => room.leave())
     const guests = serveGuests(room)
     guests.share('title', room.variable('title'))

@@ -91,7 +91,7 @@ describe.runIf(keeping.every(isInHistory) && process.platform !== 'win32')(
       const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
       onTestFinished(() => server.close())
       const sit = async (build: typeof today, user: string) => {
-        const room = await build.join('hall', { signaling: server.url, webrtc: false, linger: 0, user })
+        const room = await build.join('hall', { create: true, signaling: server.url, webrtc: false, linger: 0, user })
         onTestFinished(() => room.leave())
         const round = room.barrier('round', { parties: 1, count: 'users', timeout: 3_000 })
         await round.join()
@@ -119,7 +119,7 @@ describe.runIf(keeping.every(isInHistory) && process.platform !== 'win32')(
         const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
         onTestFinished(() => server.close())
         const options = { signaling: server.url, webrtc: false, linger: 0 }
-        const ann = await today.join('hall', { ...options, largeStore: true })
+        const ann = await today.join('hall', { create: true, ...options, largeStore: true })
         onTestFinished(() => ann.leave())
         const ben = await old.join('hall', options)
         const sets = Array.from({ length: 4_096 }, (_, i) => ({ set: `k${i}`, value: i }))
@@ -149,7 +149,7 @@ describe.runIf(keeping.every(isInHistory) && process.platform !== 'win32')(
         const where = ['--host', '127.0.0.1', '--port', '0']
         const { line: signaling } = await run('0.3.0', 'signal', ...where, '--keep', temporaryPath())
         const errorsOf = async (name: string, more: { user?: string }): Promise<string[]> => {
-          const room = await today.join(name, { signaling, webrtc: false, ...more })
+          const room = await today.join(name, { create: true, signaling, webrtc: false, ...more })
           const errors: string[] = []
           room.addEventListener('error', ({ detail }) => errors.push(detail.message))
           await room.store.set('title', 'Minutes')

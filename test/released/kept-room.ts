@@ -33,7 +33,7 @@ export function serve(directory: string, secret: string, log: (line: string) => 
 
 /** Joins as a peer without a disk, so that all it gets is from the keeper. */
 export function visit({ url }: SignalingServer, access: { readonly secret?: string } = {}): Promise<Room> {
-  return join(roomName, { signaling: url, webrtc: false, ...access })
+  return join(roomName, { create: true, signaling: url, webrtc: false, ...access })
 }
 
 /** Opens the document, and resolves with the result of `use` once the keeper has stored its edits. */

@@ -40,7 +40,10 @@ export async function startServer(directory: string, secret: string) {
     },
   })
   const access = { signaling: server.url, secret, admission: 'server', webrtc: false } as const
-  return { server, join: (user: string) => createNodeRooms().join(roomName, { ...access, user, token: () => user }) }
+  return {
+    server,
+    join: (user: string) => createNodeRooms().join(roomName, { create: true, ...access, user, token: () => user }),
+  }
 }
 
 /** The removals that the server names to a page that enters. */

@@ -54,7 +54,7 @@ describe.each(['0.3.0', '0.15.0'])('what release %s has stored', (release) => {
   })
 
   it('an export is imported whole', async () => {
-    const room = await enter({})
+    const room = await enter({ create: true })
     const doc = new Y.Doc()
     onTestFinished(() => doc.destroy())
     new ComityProvider(room, 'notes', doc)

@@ -73,7 +73,7 @@ it.each(wraps)('`replaces` takes versions from %s', async (_name, wrap) => {
 // A Node peer passes its calls through `structuredClone`, which refuses a proxy, as `postMessage` does.
 it.each(wraps)('each argument that is an object or a list may come from %s', async (_name, wrap) => {
   const options = { state: { name: 'Ann' }, timing: { heartbeat: 50 }, iceServers: [{ urls: ['stun:127.0.0.1'] }] }
-  const room = await join('proxies', wrap({ ...options, signaling: [], limits: { voters: 3 } }))
+  const room = await join('proxies', wrap({ ...options, create: true, signaling: [], limits: { voters: 3 } }))
   onTestFinished(() => room.leave())
   const { locks, store } = room
   const lock = await locks.acquire('doc', wrap({ attributes: { by: ['Ann'] }, signal: new AbortController().signal }))
