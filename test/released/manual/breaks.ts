@@ -14,7 +14,7 @@ const takersOfJoinOptions = ['JoinOptions', 'OpenInviteOptions', 'RoomsOptions',
 export const breaks: readonly DeliberateBreak[] = [
   {
     upgrade: 'Delete `largeStore`. Each room has the larger limit.',
-    types: takersOfJoinOptions.map((taker) => `${taker}.largeStore is gone`),
+    types: [...takersOfJoinOptions, 'KeepOptions'].map((taker) => `${taker}.largeStore is gone`),
   },
   {
     upgrade: "Replace `defaults: '2027-01'` with `'2027-02'`, or delete it if the room has a mailbox.",
