@@ -18,7 +18,7 @@ export const electionOf = (room: Room): Election => room.election('leader')
 
 /** Asks all tabs. Resolves as soon as the missing votes cannot change the verdict, or after 30 s. */
 export function nominate(room: Room, name: string): Promise<Verdict> {
-  return room.ballots.propose('elected', name, { accept: 0.6 })
+  return room.ballots.propose('elected', name, { accept: 0.6, timeout: 30_000 })
 }
 
 /** Call it in every tab. Votes and stands until the page leaves the room. */

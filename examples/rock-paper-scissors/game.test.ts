@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { namesOf } from '../../src/app/people.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
-import { blankPage, guideOptions, guideRoom, loggedErrors } from '../../test/recipes/harness.js'
+import { blankPage, countPeople, guideOptions, guideRoom, loggedErrors } from '../../test/recipes/harness.js'
 import { showGame } from './game.js'
 
 /** A page with the game. */
@@ -10,6 +10,7 @@ async function player(network: TestNetwork, user: string) {
   tab
     .join(guideRoom, { ...guideOptions, user })
     .then((room) => {
+      countPeople(room)
       void namesOf(room).get(user).set(user)
       return showGame(room, document.body)
     })

@@ -4,9 +4,6 @@ import { observePeople } from 'comity/app'
 import { replicate } from 'comity/reducer'
 import { beats, initial, reduce, type Step, scoreOf, winnersOf } from './rules.js'
 
-/** A move counts once for each person, and stays through sleep and a closed tab until its round ends. */
-const lasting = { count: 'users', lasting: true, timeout: Infinity } as const
-
 /** Draws the game into `parent`, and seats this page's person. Resolves once the match has loaded. */
 export async function showGame(room: Room, parent: HTMLElement): Promise<void> {
   const add = <Tag extends keyof HTMLElementTagNameMap>(tag: Tag) =>
@@ -31,7 +28,7 @@ export async function showGame(room: Room, parent: HTMLElement): Promise<void> {
 
   // A barrier keeps its options while it has a move, so each set of players gets a barrier of its own.
   const barrier = () =>
-    room.barrier<string>(`moves/${match.confirmed.table}`, { ...lasting, parties: match.confirmed.seats.length })
+    room.barrier<string>(`moves/${match.confirmed.table}`, { parties: match.confirmed.seats.length })
   const view = () => barrier().observe()
   const roundOf = (phase: number) => `${match.confirmed.table}/${phase}`
   const hasMoved = (user: string) => view().current.parties.some((party) => party.user === user)

@@ -60,11 +60,12 @@ export function checkEnd(value: unknown, max: number): number | null {
   return value === Infinity ? null : Math.floor(checkDuration(value, 'options.timeout', 1, max) as number)
 }
 
-/** Checks `count` of a barrier or a ballot. Returns the field of the command, which has none by default. */
-export function checkCount(count: unknown): { readonly count?: 'users' } {
-  if (count === undefined) return {}
+/** Checks `count` of a barrier or a ballot. Returns the field of the command, which has none for peers. */
+export function checkCount(given: unknown, countsUsers: boolean): { readonly count?: 'users' } {
+  const count = given === undefined ? (countsUsers ? 'users' : 'peers') : given
+  if (count === 'peers') return {}
   if (count === 'users') return { count }
-  throw new TypeError(`options.count: expected 'users', got ${String(count)}`)
+  throw new TypeError(`options.count: expected 'users' or 'peers', got ${String(count)}`)
 }
 
 /** Accepts undefined, which counts as an object without members. */

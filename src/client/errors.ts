@@ -367,7 +367,7 @@ export class ConflictError extends ComityError {
 export class BarrierBrokenError extends ComityError {
   override readonly name = 'BarrierBrokenError'
   readonly phase: number
-  /** The peers that had arrived, and those that were missing. With `count: 'users'` these are users. */
+  /** The peers that had arrived, and those that were missing. These are users if the barrier counts users. */
   readonly arrived: readonly string[]
   readonly missing: readonly string[]
 

@@ -30,9 +30,9 @@ export interface Timing {
   readonly preVote: number
   /** How long a lock outlives a silent page, unless its request says otherwise: 10,000. */
   readonly lease: number
-  /** How long a phase of a barrier may take from its first arrival, by default: 30,000. */
+  /** How long a phase of a barrier may take from its first arrival. Default: no time-out, for which `room.settings` shows 30,000. */
   readonly barrier: number
-  /** How long a ballot is open at most, by default: 30,000. */
+  /** How long a ballot is open at most. Default: no time-out, for which `room.settings` shows 30,000. */
   readonly ballot: number
   /** Longest lease of an election's leader. After it a silent leader is replaced: 15,000. */
   readonly reelection: number

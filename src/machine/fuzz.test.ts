@@ -57,6 +57,7 @@ const meeting = {
   stages: fc.constantFrom([], [], ['a', 'b'], ['\ud800', '']),
 }
 const lasting = { ...meeting, count: fc.constant('users' as const), lasting: fc.constant(true as const) }
+const mixed = { ...meeting, count: fc.constant('users' as const), mixed: fc.constant(true as const) }
 const names = fc.array(name, { maxLength: 2 })
 const phase = fc.record({
   type: fc.constant('barrier.arrive' as const),
@@ -70,6 +71,13 @@ const ofBarriers: fc.Arbitrary<Command> = fc.oneof(
   fc.record({
     type: fc.constant('barrier.wait' as const),
     ...lasting,
+    cast: fc.record({ call: name, withdrawn: names }),
+  }),
+  fc.record({ type: fc.constant('barrier.join' as const), ...mixed, lease: fromOne }),
+  fc.record({ type: fc.constant('barrier.wait' as const), ...mixed }),
+  fc.record({
+    type: fc.constant('barrier.wait' as const),
+    ...mixed,
     cast: fc.record({ call: name, withdrawn: names }),
   }),
   fc.record({ type: fc.constant('barrier.withdraw' as const), name, call: name }),

@@ -121,7 +121,31 @@ describe("a barrier with count: 'users'", () => {
     const [ada, bob] = await tabsOf('ada', 'bob')
     await turn(ada).join()
     await expect(bob.barrier('turn', { parties: 2 }).wait()).rejects.toThrow("is in use with count: 'users'")
-    expect(() => turn(bob, { count: 'people' as 'users' })).toThrow("options.count: expected 'users', got people")
+    expect(() => turn(bob, { count: 'people' as 'users' })).toThrow(
+      "options.count: expected 'users' or 'peers', got people",
+    )
+  })
+})
+
+describe('the time-out in a room of `join`', () => {
+  it.each([
+    [{}, false],
+    [{ timing: { barrier: 20_000, ballot: 20_000 } }, true],
+    [{ timing: { barrier: 30_000, ballot: 30_000 } }, true],
+  ])('is only one that the app has set: %o', async (joining, hasEnded) => {
+    const room = await network.page().join('r', joining)
+    await room.ballots.respond('', () => new Promise(() => {}))
+    const ended: string[] = []
+    room
+      .barrier('turn', { parties: 2 })
+      .wait()
+      .catch(({ code }) => ended.push(code))
+    room.ballots.propose('undo', 1).then(
+      ({ outcome }) => ended.push(outcome),
+      () => {},
+    )
+    await network.advance(35_000)
+    expect(ended.sort()).toEqual(hasEnded ? ['barrier-broken', 'undecided'] : [])
   })
 })
 
@@ -182,7 +206,7 @@ describe('the values of a barrier', () => {
       seeds.add(one?.seed ?? -1)
     }
     expect([...seeds].filter((seed) => seed === seed >>> 0)).toHaveLength(8)
-    expect((await rooms[0]?.metrics())?.machineVersion).toBe(4)
+    expect((await rooms[0]?.metrics())?.machineVersion).toBe(8)
   })
 })
 

@@ -23,7 +23,7 @@ const app = `
   await text.loaded
   const showCards = () => {}
   const showError = (error) => error.name
-  ${blockOf('docs/reference/barriers.md', "'estimate'").text}
+  ${blockOf('docs/reference/barriers.md', "'estimate'").text.replace('parties: 2', "parties: 2, count: 'users'")}
   const append = (line, fence) => room.store.set('text', (text.current?.value ?? '') + line + '\\n', { fence })
   Object.assign(window, {
     room, text, append,

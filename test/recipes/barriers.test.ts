@@ -3,7 +3,17 @@ import type { JoinOptions } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { createNetwork } from '../../src/testing/index.js'
 import { withLease } from '../scenario/story.js'
-import { blankPage, blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
+import {
+  blankPage,
+  blockOf,
+  countPeople,
+  evaluate,
+  failing,
+  failure,
+  itRunsEveryBlock,
+  RecipeStory,
+  threeTabs,
+} from './harness.js'
 
 const manual = ['docs/guide/barriers.md', 'docs/reference/barriers.md']
 
@@ -71,6 +81,7 @@ it('everyone who is here votes, from any tab, and a latecomer is offered the nex
   const { story, tabs } = await people('poker', 'ada', 'ada', 'bob', 'eve', 'dan')
   const [ada, secondTab, bob, eve, dan] = tabs
   const sit = async (tab: SimTab) => {
+    countPeople(tab.page.room)
     const showCards = vi.fn()
     const seated = story.start<(points: number) => Promise<unknown>>(
       tab,
@@ -151,14 +162,10 @@ it('of three wait() with a threshold of 2 / 3, two pass and the third is told la
   expect(await story.settle(wait(c))).toEqual({ ...verdict, late: true })
 })
 
-it.each([
-  [4, { phase: 1, late: false }],
-  [3, { phase: 40, late: true }],
-])('[S10] in machine version %i, a party that catches up by a snapshot hears %j', async (canApply, verdict) => {
+it('[S10] a party that catches up by a snapshot hears the verdict on its own phase', async () => {
   const story = new RecipeStory('snapshot', {
     ...withLease(60_000, 10),
     registrar: true,
-    surgery: { abilities: () => ({ canApply }) },
   })
   const tabs = await story.open(1, 1, 1)
   const away = tabs.find((tab) => tab !== story.leaderOf(tabs)) as SimTab
@@ -174,8 +181,8 @@ it.each([
   const { store } = story.leaderOf(others).page.room
   await story.settle(Promise.all(Array.from({ length: 200 }, (_, i) => store.set('filler', i))))
   story.heal()
-  expect(await story.settle(arrival)).toMatchObject(verdict)
-  if (!verdict.late) expect(await story.settle(own.arrive())).toMatchObject({ phase: 40, late: true })
+  expect(await story.settle(arrival)).toMatchObject({ phase: 1, late: false })
+  expect(await story.settle(own.arrive())).toMatchObject({ phase: 40, late: true })
   expect(own.phase).toBe(41)
 })
 

@@ -5,14 +5,15 @@ import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { ComityProvider } from '../../src/yjs/index.js'
 import { codeIn, tableOf } from './blocks.js'
-import { blockOf, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
+import { blockOf, countPeople, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
 
 const page = 'docs/guide/choosing.md'
 
 it('each call works or waits offline as its row says, and succeeds when the page is back', async () => {
   const story = new RecipeStory('choosing', { registrar: true })
   const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
-  story.watch(b.page.room.barrier('start', { parties: 2, count: 'users', timeout: Infinity }).wait())
+  for (const { page } of [a, b]) countPeople(page.room)
+  story.watch(b.page.room.barrier('start', { parties: 2 }).wait())
   await story.settle(b.page.room.ballots.respond('budget', () => ({ vote: 'accept' })))
   story.cutOff(a, [b, c])
   await story.pass(15_000)

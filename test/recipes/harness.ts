@@ -6,6 +6,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import * as app from '../../src/app/index.js'
 import { checkOptions } from '../../src/app/options.js'
 import { namesOf } from '../../src/app/people.js'
+import { peerOf } from '../../src/client/entry-peer.js'
 import { checkJoin, type Joining } from '../../src/client/options.js'
 import * as comity from '../../src/index.js'
 import { mailbox } from '../../src/mailbox/index.js'
@@ -38,6 +39,11 @@ export const guideOptions = {
   mailbox: mailbox('/signal'),
 } as const
 
+/** Gives the barriers and ballots of a room of `join` the defaults of `openRoom`. */
+export function countPeople(room: comity.Room): void {
+  peerOf(room).connection.countsUsers = true
+}
+
 type Join = (name: string, options: comity.JoinOptions) => comity.Room | Promise<comity.Room>
 
 /**
@@ -50,6 +56,7 @@ function openRoomBy(join: Join, yourName: string) {
     // A story sets its own network.
     const { relayFirst, secret, ...joining } = opening.join as comity.JoinOptions
     const room = await join(secret ? name : guideRoom, { ...joining, secret: secret ?? guideOptions.secret })
+    countPeople(room)
     if (opening.askName) void namesOf(room).get(room.user).set(yourName)
     return room
   }

@@ -6,7 +6,9 @@ import { withLease } from '../scenario/story.js'
 import { isThorough } from '../thorough.js'
 import { blockOf, RecipeStory } from './harness.js'
 
-const sample = blockOf('docs/reference/barriers.md', "'estimate'")
+const block = blockOf('docs/reference/barriers.md', "'estimate'")
+/** These rooms are of `join`, so a vote ends with its page. */
+const sample = { ...block, text: block.text.replace('parties: 2', "parties: 2, count: 'users'") }
 /** How long the docs say that a place is kept, ms. */
 const keptFor = 10_000
 

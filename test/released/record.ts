@@ -538,6 +538,15 @@ function carriedRounds(): void {
   marked.add(script.index)
 }
 
+/** A barrier that has counted peers goes on with a vote beside another arrival. */
+function mixedArrivals(): void {
+  const { lasting: _, count, ...peers } = { ...lasting, name: 'mixed' }
+  const mixed = { ...peers, count, mixed: true } as const
+  for (const peer of ['ann', 'bob'] as const) send(peer, { type: 'barrier.wait', ...peers, value: encodeValue(peer) })
+  send('ann', { type: 'barrier.wait', ...mixed, value: encodeValue(1), cast: { call: 'm1', withdrawn: [] } })
+  send('dan', { type: 'barrier.wait', ...mixed })
+}
+
 function roundOf(name: string): Round {
   return openRound(barrier.in(script.state).get(name))
 }
@@ -551,7 +560,7 @@ function remembered(): void {
 store('before/')
 for (const story of [locks, barriers, elections, ballots, queues, retries, calendars, carries]) story()
 for (const story of [users, barriersOfUsers, ballotsOfUsers, keptSeats, narrowWrites]) story()
-for (const story of [lastingVotes, carriedRounds]) story()
+for (const story of [lastingVotes, carriedRounds, mixedArrivals]) story()
 script.apply({ type: 'fork', epoch: 1, forkId: 'fork', seconds: 1_000_000, members: 2 })
 store('after/')
 remembered()

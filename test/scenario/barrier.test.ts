@@ -213,7 +213,7 @@ describe('wait()', () => {
 })
 
 it('shows its parties and the end of its phase to a page that takes no part', async () => {
-  const { story, tabs, parties } = await table('observed', 2, { parties: 2 })
+  const { story, tabs, parties } = await table('observed', 2, { parties: 2, timeout: 30_000 })
   const spectator = story.sim.openTab(story.sim.createBrowser())
   await story.until(() => spectator.page.room.status === 'ready')
   const seen = barrierOf(spectator, { parties: 2 }).observe()

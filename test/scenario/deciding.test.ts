@@ -57,14 +57,14 @@ it('a blocked candidate does not unseat a leader, and stands again when it runs'
   expect(leadership.state).toBe('lost')
 })
 
-it('a ballot whose voters never answer is undecided after timing.ballot', async () => {
+it('a ballot whose voters never answer is undecided after its time-out', async () => {
   const [story, a, b, c] = await three('silent voters')
   for (const tab of [a, b, c])
     await story.settle(
       tab.page.room.ballots.respond('', () => (tab === a ? { vote: 'accept' } : new Promise(() => {}))),
     )
-  const verdict = story.watch(a.page.room.ballots.propose('plan', 1))
-  await story.pass(defaultTiming.ballot - 1_000)
+  const verdict = story.watch(a.page.room.ballots.propose('plan', 1, { timeout: 30_000 }))
+  await story.pass(29_000)
   expect(verdict.at).toBeNull()
   await story.pass(2_000)
   expect(verdict.value).toMatchObject({ outcome: 'undecided', silent: { length: 2 } })

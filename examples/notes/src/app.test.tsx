@@ -200,7 +200,7 @@ test('the ready check passes with all, fails after its time, and does not wait f
   const { ben } = await meet()
   await press('Ready')
   await screen.findByText('1 of 2 ready')
-  await ben.barrier('ready/2', { parties: 2, count: 'users' }).wait()
+  await ben.barrier('ready/2', { parties: 2 }).wait()
   await screen.findByText('✓ All are ready')
 
   await press('Ready')
@@ -216,8 +216,8 @@ test('the ready check passes with all, fails after its time, and does not wait f
 
 test('the ready check counts a person with two tabs once', async () => {
   const { ben, secret } = await meet()
-  const again = await network.page().join('note', { secret, signaling: '/signal', user: ben.user })
-  const ready = [ben, again].map((tab) => tab.barrier('ready/2', { parties: 2, count: 'users' }).wait())
+  const again = await enter('Ben', secret)
+  const ready = [ben, again].map((tab) => tab.barrier('ready/2', { parties: 2 }).wait())
   await act(network.settle)
   await screen.findByText('1 of 2 ready')
   await press('Ready')

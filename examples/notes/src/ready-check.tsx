@@ -16,7 +16,7 @@ export function ReadyCheck(): ReactNode {
   const room = useRoom()
   const parties = useObservable(room.members, countPeople)
   // The name has the number, so those who are ready move to another barrier when a person comes or goes.
-  const barrier = useMemo(() => room.barrier(`ready/${parties}`, { parties, timeout, count: 'users' }), [room, parties])
+  const barrier = useMemo(() => room.barrier(`ready/${parties}`, { parties, timeout }), [room, parties])
   const ready = useObservable(barrier.observe(), (view) => view.parties.length)
   const [isReady, setReady] = useState(false)
   const [outcome, setOutcome] = useState('')

@@ -227,7 +227,7 @@ describe('a proposal', () => {
     const { ballots, port } = pageOf()
     const verdict = ballots.propose('k', 3)
     expect(port.requests('ballot.propose')).toMatchObject([
-      { command: { key: 'k', accept: 0.6, parties: 1, timeout: 30_000, fence: null } },
+      { command: { key: 'k', accept: 0.6, parties: 1, timeout: null, fence: null } },
     ])
     const decided = { outcome: 'accepted', reason: null, votes: [], silent: [] } as const
     await port.settle('ballot.propose', { type: 'ballot.decided', ...decided }, false)

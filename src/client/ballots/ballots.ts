@@ -20,11 +20,11 @@ export interface ProposeOptions {
   /** The smallest number of voters, from 1 to 256. Default: 1. */
   parties?: number
   /**
-   * `users`: each `room.user` is one voter, and the first vote of any of its pages counts. Default:
-   * each peer is a voter, so a second tab has a second vote.
+   * `users`: each `room.user` is one voter, and the first vote of any of its pages counts. `peers`: each
+   * peer is a voter, so a second tab has a second vote. Default: `users` in a room of `openRoom`, else `peers`.
    */
-  count?: 'users'
-  /** How long the ballot is open at most: 1 ms to a day, or `Infinity`. Default: `timing.ballot` of the room, 30,000. */
+  count?: 'users' | 'peers'
+  /** How long the ballot is open at most: 1 ms to a day, or `Infinity`. Default: no time-out, unless the app has set `timing.ballot`. */
   timeout?: number
   /** The value is written only if this lock or other hold still exists then. */
   fence?: Fence
@@ -86,7 +86,7 @@ export class RoomBallots implements Ballots {
 
   async propose(key: string, value: unknown, options?: ProposeOptions): Promise<Verdict> {
     const given = optionsOf(options, 'ballots.propose()', `accept, parties, count, timeout, fence, ${waitOptions}`)
-    const { parties = 1, timeout = this.#scope.defaults.timing().ballot } = given
+    const { parties = 1, timeout = this.#scope.timeoutOf('ballot') } = given
     const command = {
       type: 'ballot.propose',
       key: checkKey(key),
@@ -94,7 +94,7 @@ export class RoomBallots implements Ballots {
       accept: checkAccept(given['accept']),
       parties: checkInteger(parties, 'options.parties', 1, respondersMax),
       timeout: checkEnd(timeout, ballotTimeMax),
-      ...checkCount(given['count']),
+      ...checkCount(given['count'], this.#scope.connection.countsUsers),
       fence: checkFence(given['fence'], 'options.fence'),
     } as const
     return verdictOf(await answerOf(this.#scope, { command, bounds: this.#scope.boundsOf(given) }), this.#identity)

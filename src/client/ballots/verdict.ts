@@ -55,7 +55,7 @@ export interface Verdict {
   readonly reason?: 'key-changed' | 'fence-lost' | 'store-full' | 'withdrawn'
   /** `user` is empty for a voter that has left a room in which no page has named or counted users. */
   readonly votes: readonly (Vote & { readonly peerId: string; readonly user: string })[]
-  /** The voters that have not voted: users with `count: 'users'`, else the ids of peers. */
+  /** The voters that have not voted: users if the ballot counts them, else the ids of peers. */
   readonly silent: readonly string[]
 }
 

@@ -6,14 +6,14 @@ import { arrivalsNeeded, verdictSoFar } from '../../machine/barrier/phase.js'
 import { awaited, partiesIn } from '../../machine/barrier/seats.js'
 import type { SessionId } from '../../machine/command.js'
 import type { MachineState } from '../../machine/machine.js'
-import { isSameRound, openRound } from '../../shared/round.js'
+import { isSameRound, openRound, sendable } from '../../shared/round.js'
 
-/** A command for each kept round of each lasting barrier, the oldest first, and one for its open round. */
+/** A command for each kept round of each barrier that has had lasting votes, the oldest first, and one for its open round. */
 export function roundsOf(machine: MachineState): CarriedRound[] {
   return [...barrier.in(machine).values()].flatMap((one) => {
-    const { name, parties, share, timeout, stages, lasting, rounds = [] } = one
-    if (!lasting) return []
-    const options = { name, parties, share, timeout, stages, lasting, count: 'users' } as const
+    const { name, parties, share, timeout, stages, lasting, withdrawn, rounds = [] } = one
+    if (!withdrawn) return []
+    const options = { name, parties, share, timeout, stages, ...(lasting && { lasting }), count: 'users' } as const
     const all = [recordOf(one, verdictSoFar(machine, one)), ...rounds]
     return all.reverse().map((round) => ({ type: 'barrier.carry', ...options, round }))
   })
@@ -24,7 +24,7 @@ export function isNews({ name, round }: CarriedRound, room: MachineState): boole
   const its = barrier.in(room).get(name)
   const withdrawn = its?.withdrawn ?? []
   const known = its ? [...withdrawn, ...callsIn(its)] : []
-  const lacksVote = round.calls.some((calls) => !calls.some((id) => known.includes(id)))
+  const lacksVote = round.calls.some((calls) => calls.length > 0 && !calls.some((id) => known.includes(id)))
   const lacks = lacksVote || round.seed !== undefined || round.withdrawn.some((id) => !withdrawn.includes(id))
   return lacks && isSameRound(round, openRound(its))
 }
@@ -34,12 +34,12 @@ export function hasNews(one: MachineState, room: MachineState): boolean {
   return roundsOf(one).some((round) => isNews(round, room))
 }
 
-/** The command without its verdict if the room waits for a party that the other history has not waited for. */
+/** The command to send. It lacks its verdict if the room waits for a party that the other history has not waited for. */
 export function fitRound(command: CarriedRound, room: MachineState): CarriedRound {
   const its = barrier.in(room).get(command.name)
   const { seed: _, ...round } = command.round
   const lacksParty = its?.share === null && awaited(its).some(({ user = '' }) => !round.arrived.includes(user))
-  return lacksParty ? { ...command, round } : command
+  return sendable(lacksParty ? { ...command, round } : command)
 }
 
 /** Whether a phase waits for that session, and could pass without it. The page's own arrival may still be under way. */

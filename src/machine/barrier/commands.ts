@@ -16,6 +16,11 @@ const options = {
   timeout: v.nullable(integer),
   count: countsUsers,
   lasting,
+  /**
+   * The barrier may have lasting votes beside other arrivals. A room of `openRoom` sets it for its defaults, so that its
+   * machine version keeps out the pages in which the same code counts peers.
+   */
+  mixed: v.exactOptional(v.literal(true)),
   stages: v.pipe(v.array(v.string()), v.readonly()),
 }
 const open = { phase: positive, token: positive }

@@ -1,5 +1,5 @@
 /**
- * The votes of a barrier with `lasting` (S19). A vote is a kept seat without a deadline, and the seat of a `wait()` only
+ * The lasting votes of a barrier (S19). A vote is a kept seat without a deadline, and the seat of a `wait()` only
  * hears its verdict. Each call has a random id, by which the room knows it again in another session or history.
  */
 
@@ -11,11 +11,16 @@ import type { BarrierCommands, Cast } from './commands.js'
 import { callsMax, recentRounds, roundsBytesMax, roundsMax, withdrawnMax } from './limits.js'
 import { missed } from './missed.js'
 import type { BarrierTurn } from './phase.js'
+import { seatsIn } from './seats.js'
 import type { Barrier, Barriers, RoundRecord, Seat, Verdict } from './state.js'
 import { bytesOf, refuseValue } from './values.js'
 
 export function votesIn({ seats }: Barrier): Seat[] {
   return seats.filter(({ calls }) => calls)
+}
+
+export function hasVote(barrier: Barrier, user: string | undefined): boolean {
+  return votesIn(barrier).some((seat) => seat.user === user)
 }
 
 /** The ids of the calls whose votes stand. */
@@ -39,7 +44,8 @@ export function addVote(
   }
   if (!vote.calls) barrier.seats.push(vote)
   vote.calls = joined(vote.calls, calls, callsMax)
-  if (value) vote.value ??= value
+  const first = seatsIn(barrier, 'arrived').find((seat) => seat.user === user && seat.value)?.value ?? value
+  if (first) vote.value ??= first
 }
 
 /** Takes back each vote that has one of these calls, with all its calls. None of them counts again. */
@@ -122,11 +128,11 @@ export function addRound(turn: BarrierTurn, barrier: Barrier, round: RoundRecord
     addVote(turn, barrier, user, calls, valueFor(user))
     return true
   })
-  const isOwn = ({ user = '', value }: Seat): boolean => {
+  const isOwn = ({ user = '', value, calls }: Seat): boolean => {
     const its = valueFor(user)
-    return added.includes(user) && (value && its ? isSameBytes(value, its) : value === its)
+    return added.includes(user) && (!calls || (value && its ? isSameBytes(value, its) : value === its))
   }
-  const isSame = added.length === round.arrived.length && votesIn(barrier).every(isOwn)
+  const isSame = added.length === round.arrived.length && seatsIn(barrier, 'arrived').every(isOwn)
   return isSame && round.seed !== undefined ? verdictIn(round) : null
 }
 

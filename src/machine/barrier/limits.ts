@@ -29,6 +29,8 @@ export const keptSince = 6
 export const keptFor = 10_000
 /** The first machine version with the option `lasting`. */
 export const lastingSince = 8
+/** The first machine version with lasting votes beside other arrivals, and with phases that outlive a change of `count`. */
+export const mixedSince = 9
 /** Most calls that one lasting vote remembers: far more than a user has tabs and reloads in a round. */
 export const callsMax = 32
 /** Most withdrawn calls that a round remembers: one for each of the most parties. */

@@ -7,7 +7,7 @@ import type { Outcome } from '../outcome.js'
 import { type MachineState, userOf } from '../state.js'
 import type { BarrierCommands } from './commands.js'
 import { isAway, reclaimSeats } from './kept.js'
-import { callsIn, keepRound, seedOf, withdraw } from './lasting.js'
+import { callsIn, keepRound, seedOf, votesIn, withdraw } from './lasting.js'
 import { barrierTimeMax, shareWhole } from './limits.js'
 import { awaited, distinct, isUserIn, nameOf, partiesIn, seatsIn } from './seats.js'
 import type { Arrival, Barrier, Barriers, Seat, Verdict } from './state.js'
@@ -99,9 +99,9 @@ export function pass(turn: BarrierTurn, barrier: Barrier, given?: Verdict): void
     ...verdictSoFar(machine, barrier),
     // The sum rises with each phase, and has a part that is not known before the last arrival.
     ...(machine.version >= 5 && { seed: (barrier.token + machine.clusterTime) % 2 ** 32 }),
-    ...(barrier.lasting && { seed: seedOf(barrier) }),
+    ...((barrier.lasting || votesIn(barrier).length > 0) && { seed: seedOf(barrier) }),
   }
-  if (barrier.lasting) keepRound(barrier, verdict)
+  if (barrier.withdrawn) keepRound(barrier, verdict)
   if (machine.version >= 4) {
     keepEarlier(barrier)
     expectStragglers(turn, barrier, verdict)
@@ -156,7 +156,7 @@ function breakUp(turn: BarrierTurn, barrier: Barrier): void {
   const details = { phase, arrived, missing }
   const calls = callsIn(barrier)
   endPhase(turn, barrier, { type: 'failed', failure: { code: 'barrier-broken', message, details } }, null)
-  if (barrier.lasting) withdraw(turn, barrier, calls)
+  if (barrier.withdrawn) withdraw(turn, barrier, calls)
   admit(turn, barrier, false)
 }
 

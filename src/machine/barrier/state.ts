@@ -18,7 +18,7 @@ export interface BarrierOptions {
   /** Set if all parties of one user count as one. Needs machine version 5. */
   readonly count?: 'users'
   /** Set if arrivals belong to their users, and stay until the phase ends (`lasting.ts`). Needs machine version 8. */
-  readonly lasting?: true
+  lasting?: true
   /** The names of a pipeline's phases, repeated round after round. Empty for a plain barrier. */
   readonly stages: readonly string[]
 }
@@ -44,15 +44,15 @@ export interface Barrier extends BarrierOptions {
    */
   earlier?: readonly (Verdict & { readonly token: number })[]
   stragglers?: Stragglers
-  /** With `lasting`: the ids of the calls that were taken back in the open phase. */
+  /** The ids of the calls that were taken back in the open phase. Set with `lasting`, and from the first lasting vote on. */
   withdrawn?: readonly string[]
-  /** With `lasting`: some of the rounds that have passed, the latest first. */
+  /** Beside `withdrawn`: some of the rounds that have passed, the latest first. */
   rounds?: readonly RoundRecord[]
 }
 
 /** A round of a lasting barrier. It has no seed while it is open. */
 export interface RoundRecord extends Verdict, Round {
-  /** For each user in `arrived`, the ids of the calls of that vote. */
+  /** For each user in `arrived`, the ids of the calls of that vote. An arrival that was no lasting vote has none. */
   readonly calls: readonly (readonly string[])[]
   readonly withdrawn: readonly string[]
 }

@@ -39,8 +39,8 @@ export function refuseValue(
 }
 
 /** Whether the barrier outlives its parties. Otherwise a page could never observe a phase that `wait()` has passed. */
-export function isRemembered({ last, count, lasting }: Barrier): boolean {
-  return Boolean(lasting || (last && (count || last.values)))
+export function isRemembered({ last, count, withdrawn }: Barrier): boolean {
+  return Boolean(withdrawn || (last && (count || last.values)))
 }
 
 /** The remembered barriers without parties that exceed the limits. They are those with the oldest tokens. */

@@ -155,7 +155,7 @@ export const calls: Readonly<Record<Kind, Call>> = {
 
   async phase(app, work) {
     // A barrier without values would be forgotten with its last party.
-    work.number = (await app.room.barrier('round', { parties: 1 }).wait({ value: work.id })).phase
+    work.number = (await app.room.barrier('round', { parties: 1, count: 'peers' }).wait({ value: work.id })).phase
     return set(app, work, `round/${work.id}`)
   },
 

@@ -1,10 +1,11 @@
-/** A lasting barrier at which several people have places, and the judge's rules about it (S19, X10). */
+/** A barrier with the defaults of `openRoom`, at which several people have places, and the judge's rules about it (S19, X10). */
+import { peerOf } from '../../../src/client/entry-peer.js'
 import { type BarrierView, ComityError, type Party, type Room } from '../../../src/index.js'
 import type { Judge, Witness } from './judge.js'
 import { roundIn } from './votes.js'
 
 /** Two moves are enough, so only her place makes a round wait for a third person. */
-const options = { parties: 2, count: 'users', lasting: true, timeout: Infinity } as const
+const options = { parties: 2 } as const
 /** A page without a line knows that after this long, ms: a lone page's ping and its deadline, and a margin. */
 const knowsAfter = 9_000
 /** A view may follow the page's state by this long, ms. */
@@ -42,6 +43,7 @@ export class Seat {
   #lacksSince: number | undefined
 
   constructor(room: Room, player: Player) {
+    peerOf(room).connection.countsUsers = true
     this.#room = room
     this.#player = player
     this.#barrier.observe().subscribe(() => {})
