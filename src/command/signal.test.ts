@@ -101,6 +101,17 @@ describe('comity signal', () => {
     )
   })
 
+  it('shows its metrics to no visitor that a proxy has passed on', async () => {
+    const cli = run({ PORT: '0', HOST: '127.0.0.1' })
+    await cli.firstLine()
+    const http = cli.output.stdout.trim().replace('ws', 'http')
+    expect(await (await fetch(`${http}/metrics`)).text()).toContain('comity_signaling_peers')
+    for (const name of ['x-forwarded-for', 'x-real-ip', 'forwarded']) {
+      const statusOf = async (path: string) => (await fetch(http + path, { headers: { [name]: '192.0.2.1' } })).status
+      expect([await statusOf('/metrics'), await statusOf('/healthz')]).toEqual([403, 200])
+    }
+  })
+
   it('goes on when its stderr is closed', async () => {
     const cli = run({ PORT: '0', HOST: '127.0.0.1', ORIGINS: 'https://app.example.org' })
     await cli.firstLine()

@@ -48,14 +48,15 @@ export const flags = {
 
 type Given = ReturnType<typeof readFlags<typeof flags>>
 
-/** The lines of `--help` for `flags`. `pathDefault` says where the server takes connections without `--path`. */
+/** The lines of `--help` for `flags`. The arguments say what holds without `--path` and without `--origin`. */
 export const flagsHelp = (
   pathDefault: string,
+  originDefault: string,
 ): string => `  --port NUMBER        where it listens; 0 takes a free port      PORT, default ${signalingPortDefault}
   --host ADDRESS       of this machine                            HOST, default all
   --path PATH          takes connections there alone              default ${pathDefault}
   --origin URL         lets in pages of this origin, which may be as in
-                       https://*.example.org; repeatable          ORIGINS (a,b), default all
+                       https://*.example.org; repeatable          ORIGINS (a,b), ${originDefault}
   --token-key-file FILE
                        lets in only pages with a token of this
                        key: see comity token --help               COMITY_TOKEN_KEY (the key itself)
@@ -89,9 +90,9 @@ const help = `comity signal [options]
 
 Runs a signaling server: it introduces browsers to each other, relays between those
 that cannot connect, and stores a sealed copy of each room in a mailbox.
-Prints its URL. GET /healthz tells that it runs, GET /metrics what it does.
+Prints its URL. GET /healthz tells that it runs. GET /metrics answers only on loopback.
 
-${flagsHelp('every path')}`
+${flagsHelp('every path', 'default all')}`
 
 /** Runs the server until the process gets SIGINT or SIGTERM. Resolves once it listens. */
 export async function signal(args: readonly string[]): Promise<void> {

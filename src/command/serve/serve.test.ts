@@ -1,7 +1,7 @@
 import { randomBytes, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, readFileSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
-import { createServer, type IncomingMessage } from 'node:http'
+import { createServer, type IncomingMessage, request as plainRequest } from 'node:http'
 import { type RequestOptions, request } from 'node:https'
 import { type AddressInfo, connect, isIP } from 'node:net'
 import { dirname, join } from 'node:path'
@@ -12,8 +12,12 @@ import { decodeQR } from 'qr/decode.js'
 import { generate } from 'selfsigned'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { WebSocket } from 'ws'
+import { httpStorage } from '../../mailbox/storage/http.js'
+import { box, copyOf } from '../../signaling/mailbox/test-mailbox.js'
+import { headLine, mailboxQuery } from '../../signaling/mailbox-protocol.js'
 import { pendingMs } from '../../signaling/server/pending-sockets.js'
 import { isFromThisMachine } from '../../signaling/server/site.js'
+import { enterMessage } from '../../signaling/test-kit.js'
 import { buildProgram, type Program } from '../test-program.js'
 import { addressesOf } from './addresses.js'
 import { keptCertificate } from './certificate.js'
@@ -443,6 +447,57 @@ describe('comity serve', () => {
     expect(await exited()).toBe(1)
     expect(output.stderr).toMatch(/^comity serve: .*\n$/)
     expect(output.stderr).toContain(message)
+  })
+})
+
+describe('the pages that comity serve lets in', () => {
+  let plain: Awaited<ReturnType<typeof start>>
+  beforeAll(async () => {
+    plain = await start(['--http'])
+  })
+
+  /** Uploads a copy and enters a room with these headers. Resolves with the upload's status and the socket's first answer. */
+  async function visit(url: string, headers: Record<string, string>): Promise<[number | undefined, string]> {
+    const [room, { id, bytes }] = [randomBytes(8).toString('hex'), copyOf('copy')]
+    const upload = plainRequest(`${url}signal?${mailboxQuery}`, { method: 'POST', headers, agent: false })
+    upload.write(headLine({ type: 'put', room, box, id, bytes: bytes.length, replaces: [] }))
+    const [{ statusCode }] = (await once(upload.end(bytes), 'response')) as [IncomingMessage]
+    expect(await httpStorage({ url: `${url}signal`, address: room }).list(box)).toEqual(statusCode === 200 ? [id] : [])
+    const socket = new WebSocket(`${url}signal`, { headers })
+    socket.on('open', () => socket.send(JSON.stringify(enterMessage(room, 'ann'))))
+    const { type, code = type } = JSON.parse(String((await once(socket, 'message'))[0]))
+    socket.terminate()
+    return [statusCode, code]
+  }
+
+  it.each<Record<string, string>>([
+    {},
+    { origin: 'http://localhost:4444', host: 'localhost:4444' },
+    { origin: 'http://[::1]:8080', host: '[::1]:8080' },
+    { origin: 'https://192.0.2.1:4444', host: '192.0.2.1:4444' },
+    { origin: 'https://app.example', host: 'App.example:443' },
+    { origin: 'https://app.example:8443', host: 'app.example' },
+    { origin: 'https://app.example', 'x-forwarded-host': 'app.example, inner.example' },
+  ])('are its own, and programs: %j', async (headers) => {
+    expect(await visit(plain.url, headers)).toEqual([200, 'entered'])
+  })
+
+  it.each<Record<string, string>>([
+    { origin: 'https://other.example' },
+    { origin: 'https://other.example', 'x-forwarded-host': 'app.example' },
+    { origin: 'http://localhost:5173', host: 'localhost:4444' },
+    { origin: 'http://other.example:4444', host: 'other.example:4444' },
+    { origin: 'null', host: 'null' },
+  ])('are not those of %j', async (headers) => {
+    expect(await visit(plain.url, headers)).toEqual([403, 'origin'])
+    await expect.poll(() => plain.output.stderr).toContain(`a page of ${headers['origin']}, which neither --origin`)
+  })
+
+  it('include those of --origin beside its own', async () => {
+    const { url } = await start(['--http', '--origin', 'https://friend.example'])
+    for (const origin of ['https://friend.example', new URL(url).origin])
+      expect(await visit(url, { origin })).toEqual([200, 'entered'])
+    expect(await visit(url, { origin: 'https://other.example' })).toEqual([403, 'origin'])
   })
 })
 

@@ -33,7 +33,7 @@ GET /healthz tells that it runs. GET /metrics answers only on loopback.
                        proxy that adds https
   --cert FILE          a certificate in PEM, with its chain       default a self-signed one,
   --key FILE           its private key in PEM                     kept for the next start
-${flagsHelp('/signal')}`
+${flagsHelp('/signal', 'beside its own pages')}`
 
 const plainNotice = `Browsers run Comity over http only on localhost. For other devices, put a host or proxy with https
 in front and add --trust-proxy 1, or leave out --http for a self-signed certificate.
