@@ -91,7 +91,8 @@ it("wrangler opens the app's routes, also offline, and lets browsers keep only t
 
 it("create writes the manual's settings with the folder's name, and keeps local secrets out of git", () => {
   const read = (file: string): string => readFileSync(inApp(file), 'utf8')
-  expect(JSON.parse(read('wrangler.jsonc'))).toEqual({ ...JSON.parse(settings), name: 'our-app', main: 'worker.ts' })
+  const name = expect.stringMatching(/^our-app-[\da-f]{6}$/)
+  expect(JSON.parse(read('wrangler.jsonc'))).toEqual({ ...JSON.parse(settings), name, main: 'worker.ts' })
   expect(read('.gitignore')).toContain('.dev.vars')
   expect(read('vite.config.ts')).toContain('comity({ revocable: true, printCommand: false }),')
   expect(read('tsconfig.json')).toContain('worker.ts')

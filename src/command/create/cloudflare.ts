@@ -1,4 +1,5 @@
 /** What `comity create --cloudflare` changes in an app, beyond the files of `starter/cloudflare`. */
+import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
@@ -17,7 +18,9 @@ export function wranglerFor(node: string): string {
 export function addCloudflare(folder: string, manifest: Manifest): Manifest {
   const edit = (file: string, change: (text: string) => string): void =>
     writeFileSync(join(folder, file), change(readFileSync(join(folder, file), 'utf8')))
-  const name = manifest.name.slice(0, nameLengthMax).replace(/-$/, '')
+  // A deploy replaces the account's Worker of that name, and many folders are called `app`.
+  const suffix = `-${randomBytes(3).toString('hex')}`
+  const name = manifest.name.slice(0, nameLengthMax - suffix.length).replace(/-$/, '') + suffix
   edit('wrangler.jsonc', (text) => text.replace('my-app', name))
   edit('tsconfig.json', (text) => text.replace('"vite.config.ts"', '$&, "worker.ts"'))
   edit('vite.config.ts', (text) =>

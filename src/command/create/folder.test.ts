@@ -27,6 +27,16 @@ it.each(['.git/HEAD', '.git', '.DS_Store', '.vscode/settings.json'])('writes the
   expect(readFileSync(join(folder, file), 'utf8')).toBe('mine')
 })
 
+it.each(['app', 'a'.repeat(80)])('gives two Cloudflare apps in folders %s a Worker each', async (name) => {
+  const workers = new Set<string>()
+  for (const folder of [join(temporaryPath(), name), join(temporaryPath(), name)]) {
+    await create([folder, '--cloudflare'])
+    workers.add(JSON.parse(readFileSync(join(folder, 'wrangler.jsonc'), 'utf8')).name)
+  }
+  expect(workers.size).toBe(2)
+  for (const worker of workers) expect(worker).toMatch(/^(?=.{1,54}$)a[ap]+-[\da-z]+$/)
+})
+
 it('names the file for which it refuses a repository, and keeps that file', async () => {
   const folder = folderWith('.git/HEAD', '.gitignore')
   await expect(create([folder])).rejects.toThrow('is not empty, since it has ".gitignore"')
