@@ -21,7 +21,7 @@ export const mailboxHelp = `  --mailbox DIRECTORY  stores a sealed copy of each 
   --mailbox-limit NAME=NUMBER
                        repeatable; names and defaults:
 ${Object.entries(defaultMailboxLimits)
-  .map(([name, value]) => `                         ${name}=${value}`)
+  .map(([name, value]) => `                         ${name}=${Number.isFinite(value) ? value : '(none)'}`)
   .join('\n')}`
 
 /**

@@ -104,9 +104,8 @@ export function openObjectStorage(file: string): ObjectStorage & { close(): void
   return {
     sql: {
       get databaseSize() {
-        return Number(
-          run('SELECT page_count * page_size AS size FROM pragma_page_count, pragma_page_size')[0]?.['size'],
-        )
+        const tables = 'pragma_page_count, pragma_freelist_count, pragma_page_size'
+        return Number(run(`SELECT (page_count - freelist_count) * page_size AS size FROM ${tables}`)[0]?.['size'])
       },
       exec(query, ...values) {
         const statements = query.split(';')

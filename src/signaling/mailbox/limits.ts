@@ -10,7 +10,10 @@ export interface MailboxLimits {
   roomBoxes?: number
   /** The bytes of all copies. A full server still takes a copy that is no larger than those it replaces. Default: 10 GiB. */
   bytes?: number
-  /** A box is deleted after this long without a use, ms. Only the time in which the server runs counts. Default: 365 days. */
+  /**
+   * A box is deleted after this long without a use, ms, and no earlier. Only the time in which the server runs counts.
+   * Default: a box goes only when a full server needs its space, and after at least 365 days without a use.
+   */
   unusedMs?: number
   /** The boxes that one network address may begin in a day. Default: 1,000. */
   addressBoxesPerDay?: number
@@ -30,6 +33,8 @@ export type Limits = Readonly<Required<MailboxLimits>>
 
 /** One day, ms. */
 export const dayMs = 86_400_000
+/** A full server without `unusedMs` may delete a box after this long without a use, ms. So uploads cannot push out a room in use. */
+export const dispensableMs: number = 365 * dayMs
 /** The longest `stalledMs`, ms. No client waits for an hour, and a timer overflows at 24 days. */
 const stalledMsMax = 3_600_000
 
@@ -40,7 +45,7 @@ export const defaultMailboxLimits: Limits = {
   // One to spare. With more, a single room could fill a Durable Object.
   roomBoxes: 2,
   bytes: 10 * 2 ** 30,
-  unusedMs: 365 * dayMs,
+  unusedMs: Number.POSITIVE_INFINITY,
   // A school behind one address.
   addressBoxesPerDay: 1_000,
   // One address then needs 40 days to fill a server.

@@ -49,6 +49,8 @@ export class Quotas {
     const boxes = sizes.size === 0 ? 1 : 0
     const isNewInRoom = boxes > 0 && !box.startsWith(passPrefix)
     const roomBoxes = isNewInRoom ? ((await this.#store.countBoxes?.(box.slice(0, prefixLength))) ?? 0) : 0
+    const fitsCounts = roomBoxes < limits.roomBoxes && (replaced.length > 0 || sizes.size < limits.copies)
+    if (growth > 0 && fitsCounts) await this.#makeSpace(address, box, boxes, growth)
     const spareBytes = growth > 0 ? await this.#store.spareBytes?.() : undefined
     const day = this.#dayOf(address)
     if (roomBoxes >= limits.roomBoxes)
@@ -78,6 +80,17 @@ export class Quotas {
       this.#promised -= growth
     }
     if (boxes + growth > 0) this.#storeDay(address, day)
+  }
+
+  /** Lets unused boxes go if the server lacks the space for a copy that the address may add. With `unusedMs`, that alone decides. */
+  async #makeSpace(address: string, box: string, boxes: number, growth: number): Promise<void> {
+    const { bytes, unusedMs, addressBoxesPerDay, addressBytesPerDay } = this.#limits
+    const day = this.#dayOf(address)
+    if (Number.isFinite(unusedMs) || day.boxes + boxes > addressBoxesPerDay || day.bytes + growth > addressBytesPerDay)
+      return
+    const onDisk = (await this.#store.spareBytes?.()) ?? Number.POSITIVE_INFINITY
+    const lacking = this.#promised + growth - Math.min(onDisk, bytes - this.#store.bytes)
+    if (lacking > 0) await this.#store.makeSpace?.(lacking, box.slice(0, prefixLength))
   }
 
   #storeDay(address: string, day: Day): void {

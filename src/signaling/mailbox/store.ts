@@ -15,6 +15,11 @@ export interface BoxStore extends MailboxStorage {
   countBoxes?(prefix: string): Promise<number>
   /** The bytes by which the copies may grow before their disk is down to its reserve. Absent without a disk. */
   spareBytes?(): Promise<number>
+  /**
+   * Frees that many bytes by deleting boxes that have been unused for `dispensableMs`, the longest unused first. It deletes
+   * none if they all have fewer bytes. The boxes of passes and those with this `prefixOf` stay. Absent if it cannot delete.
+   */
+  makeSpace?(bytes: number, keptPrefix: string): Promise<void>
 }
 
 /** What one network address has added since `began`, which is in ms since 1970. */
@@ -50,7 +55,12 @@ export function passBoxOf(prefix: string): string {
   return passPrefix + prefix
 }
 
-/** The operator's line for a box that a store has deleted by itself. */
+/** The operator's line for a box that `makeSpace` has deleted. */
+export function displacedLine(box: string): string {
+  return `deleted the box ${box}, which was unused for over a year, since the mailboxes are full`
+}
+
+/** The operator's line for a box that a store has deleted at the limit `unusedMs`. */
 export function unusedLine(box: string, unusedMs: number): string {
   return `deleted the unused box ${box} (mailbox limit unusedMs=${unusedMs})`
 }

@@ -48,6 +48,13 @@ export class Usage {
     return 0
   }
 
+  /** The boxes that `unusedMs` first saw with their present time more than `ms` ago, the longest unused first. */
+  unusedFor(ms: number): string[] {
+    const latest = this.#ranMs - ms
+    const unused = [...this.#boxes].filter(([, [, ranMs]]) => ranMs < latest)
+    return unused.sort(([, a], [, b]) => a[1] - b[1]).map(([box]) => box)
+  }
+
   /** Begins the box's count anew, also if the disk has not taken the folder's new time. */
   reset(box: string): void {
     this.#boxes.delete(box)
