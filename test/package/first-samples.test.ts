@@ -44,7 +44,16 @@ const stories: Record<string, Story> = {
   },
   backups: (a, b) => follow(a, b, '1 written, 0 skipped', '1 written, 0 skipped'),
   ballots: (a, b) => follow(a, b, 'accepted. Votes: 1', 'accepted. Votes: 2'),
-  barriers: (a, b) => follow(a, b, 'Waiting for a second', '2 are ready'),
+  async barriers(a, b) {
+    await shows(a, 'Waiting for a second')
+    // If her two tabs passed the phase, the second person would wait in the next one.
+    const tab = await a.context().newPage()
+    await follow(a, tab, 'Waiting for a second', 'Waiting for a second')
+    await says(tab, /^Saved/)
+    await follow(a, b, 'Waiting for a second', '2 are ready')
+    for (const page of [a, tab]) await shows(page, '2 are ready')
+    await tab.close()
+  },
   calendars: (a, b) => follow(a, b, 'Booked', 'in the way: 1'),
   async channels(a, b) {
     await follow(a, b, 'Clap', 'Clap')
