@@ -20,9 +20,9 @@ async function createScene() {
     until,
   }
 
-  async function enter(fields: object = {}) {
+  async function enter() {
     const link = await new HostileGuest(ground, ticket).visit('direct')
-    link.send({ type: 'open', name: 'text', vector: Uint8Array.of(0), ...fields })
+    link.send({ type: 'open', name: 'text', vector: Uint8Array.of(0), receipts: true })
     await until(() => link.all('document').length > 0)
     return link
   }
@@ -120,7 +120,7 @@ it("[U8] another member's early update waits on, and an author can bring what it
 
 it('[U13] unfinished edits take bounded memory, and cannot hold up a large edit for good', async () => {
   const { ann, open, enter, network, until } = await createScene()
-  const links = [await enter({ receipts: true }), await enter({ receipts: true }), await enter({ receipts: true })]
+  const links = [await enter(), await enter(), await enter()]
   const author = await open('author')
 
   for (const link of links) {

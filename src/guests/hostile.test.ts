@@ -14,7 +14,7 @@ import { type GuestPlatform, installed } from './platform.js'
 import { createParty } from './test-party.js'
 import { newSecret, readTicket, writeTicket } from './ticket.js'
 
-const open = { type: 'open', name: 'text', vector: Uint8Array.of(0) }
+const open = { type: 'open', receipts: true, name: 'text', vector: Uint8Array.of(0) }
 
 /** Ann holds a lock and serves an honest guest, and Eve has a ticket with this role. */
 async function createScene(role = 'reader') {
@@ -70,10 +70,10 @@ it('[U7] a guest that only pings costs one view, and one that falls silent loses
   const link = await eve.visit('direct')
   link.isReading = false
 
-  link.send({ type: 'observe', name: 'picture' })
+  link.send({ type: 'observe', together: true, name: 'picture' })
   for (let i = 1; i <= 20; i++) {
     source.set(i)
-    link.send({ type: 'observe', name: 'picture' })
+    link.send({ type: 'observe', together: true, name: 'picture' })
     link.send(open)
     link.write(kinds.ping)
     await network.advance(1_000)
@@ -99,8 +99,8 @@ it('[U7] a view that keeps a link busy leaves the other shares their turn', asyn
   ann.guests.share('score', score)
   const link = await eve.visit('direct')
   link.isReading = false
-  link.send({ type: 'observe', name: 'picture' })
-  link.send({ type: 'observe', name: 'score' })
+  link.send({ type: 'observe', together: true, name: 'picture' })
+  link.send({ type: 'observe', together: true, name: 'score' })
 
   for (let i = 1; i <= 12; i++) {
     picture.set(i)
@@ -161,14 +161,14 @@ it("[U8] a member builds nothing from a reader's edit", async () => {
   onTestFinished(() => void Reflect.deleteProperty(Y.Doc.prototype, 'guid'))
 
   link.send({ type: 'edit', name: 'text', update })
-  await until(() => link.all('fault').length > 0)
+  await until(() => link.all('receipt').length > 0)
 
-  expect([documents, link.all('fault')[0]?.reason]).toEqual([0, 'read-only'])
+  expect([documents, link.all('receipt')[0]?.refusal]).toEqual([0, 'read-only'])
   Y.decodeUpdate(update)
   expect(documents).toBe(1_000)
 })
 
-it("[U8] an author's edit that Yjs can read and not write ends its link, and leaves the document sound", async () => {
+it("[U8] an author's edit that Yjs can read and not write is refused, and leaves the document sound", async () => {
   const { ann, table, eve, soon, until } = await createScene('author')
   const link = await eve.visit('direct')
   link.send(open)
@@ -176,9 +176,9 @@ it("[U8] an author's edit that Yjs can read and not write ends its link, and lea
   const update = updateOf(5, 1, (encoder) => writeVarString(encoder, '['.repeat(100_000) + ']'.repeat(100_000)))
 
   link.send({ type: 'edit', name: 'text', update })
-  await until(() => link.ended !== null || ann.errors.length > 0)
+  await until(() => link.all('receipt').length > 0 || ann.errors.length > 0)
 
-  expect([link.ended, ann.errors]).toEqual(['protocol', []])
+  expect([link.all('receipt')[0]?.refusal, ann.errors]).toEqual(['damaged', []])
   const text = new GuestProvider(table, 'text', new Y.Doc())
   onTestFinished(() => text.destroy())
   await soon(text.loaded)

@@ -1,6 +1,6 @@
 /**
  * Candidates that came too late for the handshake of a link without a relay, as those of a far TURN server do. Such a
- * link has no path yet, so they travel as a signal `more`, sealed with the link's keys. Release 0.6.0 ignores it.
+ * link has no path yet, so they travel as a signal `more`, sealed with the link's keys.
  */
 import { concatBytes, utf8ToBytes } from '@noble/hashes/utils.js'
 import { candidateMax } from './messages.js'

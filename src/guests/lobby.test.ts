@@ -1,6 +1,4 @@
 import { expect, it } from 'vitest'
-import { isInHistory } from '../../test/released/builds.js'
-import { loadGuestsCode } from '../../test/released/guests-code.js'
 import { isThorough } from '../../test/thorough.js'
 import { createParty } from './test-party.js'
 
@@ -117,23 +115,6 @@ it('[U6] keepGuests: true ends although a member has crashed, and keeps its gues
 
   expect(eve.table.status).toBe('ready')
 })
-
-it.runIf(isInHistory('0.6.0'))(
-  '[U6] keepGuests: true keeps the guest of a member with the serveGuests of 0.6.0',
-  async () => {
-    const old = await loadGuestsCode('0.6.0')
-    const { member, join, guest, knock, soon, network } = await createParty({ latency: 40 })
-    const ticket = await soon(old.serveGuests((await join('ann')).room).invite())
-    const eve = await guest(ticket, 'eve')
-    const bob = await member('bob')
-
-    await soon(bob.guests.revoke(ticket, { keepGuests: true }))
-    await network.settle()
-
-    expect(eve.table.status).toBe('ready')
-    await expect(soon(knock(ticket).visiting)).rejects.toMatchObject({ reason: 'revoked' })
-  },
-)
 
 it('[U6] keepGuests: true admits no later guest at any member while a third one sleeps', async () => {
   const { member, guest, knock, soon, network } = await createParty()

@@ -1,10 +1,8 @@
 import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { freePort } from '../../scripts/port.js'
-import { buildRelease, isInHistory } from '../../test/released/builds.js'
 import { isThorough } from '../../test/thorough.js'
 import { decodeMachine } from '../machine/machine.js'
 import { join, type Room } from '../node/index.js'
@@ -17,7 +15,7 @@ const patiently = { timeout: 60_000 }
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 60_000 })
 
 /** A server that keeps its rooms, and members with disks of their own. */
-async function createSite(voters: 'all' | 'keepers' = 'all', joinAsMember = join) {
+async function createSite(voters: 'all' | 'keepers' = 'all') {
   const folder = mkdtempSync(joinPath(tmpdir(), 'comity-restore-'))
   const [directory, copy] = [joinPath(folder, 'rooms'), joinPath(folder, 'copy')]
   const port = await freePort()
@@ -49,7 +47,7 @@ async function createSite(voters: 'all' | 'keepers' = 'all', joinAsMember = join
     const own = { directory: joinPath(folder, member), signal: ended.signal, onWaiting: () => {} }
     // One room is restored from a snapshot, and the other from its first entry on.
     const limits = name === 'agenda' ? { snapshotEvery: 10 } : {}
-    const room = await joinAsMember(name, { signaling: url, webrtc, iceServers: [], limits, ...own })
+    const room = await join(name, { signaling: url, webrtc, iceServers: [], limits, ...own })
     rooms.push(room)
     return room
   }
@@ -107,21 +105,12 @@ it('each room works without the members that voted at the backup, and tokens ris
   expect(await bob.locks.request('pen', (lock) => lock.token)).toBeGreaterThan(token)
 })
 
-async function joinOf070(): Promise<typeof join> {
-  const entry = pathToFileURL(joinPath(await buildRelease('0.7.0'), 'node/index.js')).href
-  const old: { join: typeof join } = await import(/* @vite-ignore */ entry)
-  return old.join
-}
-
-const kinds = ['all vote', 'keepers vote', ...(isInHistory('0.7.0') ? ['pages of 0.7.0'] : [])]
+const kinds = ['all vote', 'keepers vote']
 
 it.each(isThorough ? kinds : ['all vote'])(
   '[N3, T1] a page from before a restore does not roll back the work since, also after a second restore: %s',
   async (kind) => {
-    const site = await createSite(
-      kind === 'keepers vote' ? 'keepers' : 'all',
-      kind === 'pages of 0.7.0' ? await joinOf070() : join,
-    )
+    const site = await createSite(kind === 'keepers vote' ? 'keepers' : 'all')
     await site.write('ann', 'summary')
     await site.backUp()
     let lastToken = 0

@@ -16,9 +16,6 @@ const remedies: Readonly<Record<ConnectionReason, string>> = {
   'no-answer': 'its page does not answer. It may be asleep, busy or offline, or its browser may block WebRTC',
 }
 
-/** Released pages tell no fault, and ignore the ICE servers and the relay of the signaling server. */
-const releasedRemedy = 'its page has no public address. A page of 0.2.0 or older needs iceServers in join()'
-
 export interface Diagnosis {
   readonly reason: ConnectionReason
   /** The cause and its remedy, for a developer. */
@@ -74,7 +71,7 @@ export class IceFindings {
     // The addresses of a busy page may still come.
     if (fault !== 'blocked' && !this.hasPair) return { reason: 'no-answer', text: remedies['no-answer'] }
     if (fault === null && !remote.has('srflx') && !remote.has('relay'))
-      return { reason: 'no-ice-servers', text: releasedRemedy }
+      return { reason: 'no-ice-servers', text: `its page ${remedies['no-ice-servers']}` }
     const isNat = local.has('srflx') && remote.has('srflx') && !local.has('relay') && !remote.has('relay')
     const reason = fault ?? (isNat ? 'nat' : 'blocked')
     const subject = fault === null ? 'one of the pages' : fault === this.ownFault ? 'this page' : 'its page'

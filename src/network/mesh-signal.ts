@@ -72,7 +72,7 @@ export function parseProbe(text: string): s.Of<typeof probeSchema> | undefined {
   return parseText(probeSchema, text)
 }
 
-/** The goodbye of a closing page (M1): a frame for the receiver's worker, in base64. Release 0.3.0 ignores it. */
+/** The goodbye of a closing page (M1): a frame for the receiver's worker, in base64. */
 const goodbyeSchema = s.object({
   v: s.literal(version),
   kind: s.literal('goodbye'),

@@ -10,7 +10,7 @@ const candidate = (i: number, address: string, type = 'host', protocol = 'udp') 
 const sdpOf = (...candidates: string[]) =>
   ['v=0', ...candidates, `a=fingerprint:sha-256 ${hex('key')}`, 'a=setup:actpass', ''].join('\r\n')
 const sdp = sdpOf(candidate(0, '192.168.1.2'))
-const invitation = { kind: 'invitation', id: '0123456789ab', sdp, isPacked: false } as const
+const invitation = { kind: 'invitation', id: '0123456789ab', sdp } as const
 const code = await writeCode(invitation)
 const reasonOf = (text: string) => readCode(text, 'invitation').catch((error) => error.reason)
 
@@ -67,7 +67,9 @@ it('refuses a packed description that is cut, or has an unknown role, type or fo
   const keys = [4, 1, 2, 3, 4, 1, 2, 3, ...hashOf('key')]
   const address = [192, 0, 2, 1, 200, 0]
   const whole = [0, ...keys, 0, ...address]
-  expect(await readCode(checked([...head, ...whole]), 'invitation')).toMatchObject({ isPacked: true })
+  expect(await readCode(checked([...head, ...whole]), 'invitation')).toMatchObject({
+    sdp: expect.stringContaining('192.0.2.1'),
+  })
   const cut = whole.map((_, length) => whole.slice(0, length))
   for (const bad of [...cut, [3, ...keys, 0, ...address], [0, ...keys, 0x30, ...address], [0, ...keys, 3, ...address]])
     expect(await reasonOf(checked([...head, ...bad]))).toBe('damaged')
@@ -101,16 +103,16 @@ it.each([true, false])('ends no code in a sign that a chat drops from a link (pa
   for (let count = 1; byLength.size < 2; count++) {
     expect(count).toBeLessThan(20)
     byLength.clear()
-    const sdp = unpack(Uint8Array.from([0, ...keys, ...Array(count).fill(address).flat()]))
+    const packable = unpack(Uint8Array.from([0, ...keys, ...Array(count).fill(address).flat()]))
+    const sdp = isPacked ? packable : packable.replace(/a=ice-pwd.*\r\n/, '')
     for (let i = 0; i < 100; i++) {
-      const written = { ...invitation, id: hex(`${i}`).slice(0, 12), sdp, isPacked }
+      const written = { ...invitation, id: hex(`${i}`).slice(0, 12), sdp }
       const text = await writeCode(written)
       expect(text).toMatch(/[A-Za-z0-9]$/)
       byLength.set(text.length, { text, written })
     }
   }
   for (const { text, written } of byLength.values()) {
-    // Release 0.4.0 takes nothing after the check.
     expect(checked([...Buffer.from(text, 'base64url').subarray(0, -4)])).toBe(text)
     const read = await readCode(text, 'invitation')
     expect({ ...read, sdp: read.sdp.slice(0, written.sdp.length) }).toEqual(written)

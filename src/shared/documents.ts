@@ -9,7 +9,7 @@ export interface OpenRequest {
   readonly type: 'open'
   readonly name: string
   readonly forFlush?: boolean
-  /** Of the page's document. Release 0.6.0 sends neither this nor `hash`. */
+  /** Of the page's document. */
   readonly stateVector?: Uint8Array
   readonly hash?: Uint8Array
   /** Unless 0, it asks for what the page lacks of the stored copy. A `served` message with this number follows that. */

@@ -14,9 +14,8 @@ export type {
   TokenOptions,
   UserOf,
 } from './public.js'
-export type { KeepMetrics, KeepOptions } from './server/keeping.js'
-export type { KeepLimits, SignalingLimits } from './server/limit-types.js'
-export { defaultSignalingLimits } from './server/limits.js'
+export type { KeepLimits, KeepMetrics, KeepOptions } from './server/keeping.js'
+export { defaultSignalingLimits, type SignalingLimits } from './server/limits.js'
 export type { ServedDocument, ServedRoom, WithRoomOptions } from './server/served-room.js'
 export {
   createSignalingServer,

@@ -99,10 +99,7 @@ const clientMessageSchema = /* @__PURE__ */ (() =>
        */
       lastServerId: s.optional(idSchema),
       token: s.optional(s.text(tokenLengthMax)),
-      /**
-       * Whether this client understands `forgotten`. An older client would treat that message as
-       * malformed.
-       */
+      /** Always true. A server of 0.15.0 sends `forgotten` only then. */
       knowsForgotten: s.optional(s.boolean),
       /** Whether this client understands the message `ice`. */
       knowsIce: s.optional(s.boolean),
@@ -149,10 +146,7 @@ const serverMessageSchema = s.variant('type', {
     /** The others in the room. */
     peers: s.list(peerSchema, peersListMax),
     roomId: s.nullable(idSchema),
-    /**
-     * Whether this server sends `forgotten`. With an older server, a client has to enter again to
-     * find out.
-     */
+    /** Always true. Otherwise a client of 0.15.0 enters again each minute. */
     tellsForgotten: s.optional(s.boolean),
     ice: s.optional(iceSchema),
     /** Set if a keeper has stored the room. This server then lets no page found it (M7). */

@@ -36,7 +36,7 @@ class Week {
     await this.start(null)
   }
 
-  async visit(profile: Profile, options: PageJoinOptions = {}, build?: '0.2.0' | '0.3.0'): Promise<Tab> {
+  async visit(profile: Profile, options: PageJoinOptions = {}, build?: '0.12.0' | '0.15.0'): Promise<Tab> {
     const tab = await profile.open()
     if (build) await loadBuild(tab, build)
     await this.enter(tab, options)
@@ -200,21 +200,21 @@ for (const kind of ['open', 'private'] as const) {
 }
 
 test(
-  '[M7] pages of 0.3.0 share a kept room with those of today, and a page of 0.2.0 is told',
+  '[M7] pages of 0.15.0 share a kept room with those of today, and a page of 0.12.0 is told',
   onlyInAll,
   async ({ profile, week }) => {
     await week.begin(false)
     const ann = profile()
-    const a = await week.visit(ann, {}, '0.3.0')
+    const a = await week.visit(ann, {}, '0.15.0')
     await until('two voters', async () => (await a.metrics()).voters.length === 2)
     await save(a, 'p1', 'of Ann')
     await goHome(ann, a)
     const bob = profile()
-    const b = await week.visit(bob, {}, '0.3.0')
+    const b = await week.visit(bob, {}, '0.15.0')
     expect(await storeOf(b)).toEqual({ p1: 'of Ann' })
     await goHome(bob, b)
     await save(await week.visit(profile()), 'p2', 'of Cat')
-    await expect(week.visit(profile(), {}, '0.2.0')).rejects.toThrow(/IncompatiblePeerError/)
+    await expect(week.visit(profile(), {}, '0.12.0')).rejects.toThrow(/IncompatiblePeerError/)
   },
 )
 

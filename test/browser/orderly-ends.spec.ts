@@ -108,9 +108,9 @@ test('[S11] the back/forward cache is no failed try, nor is a frozen page that i
   }
 })
 
-test('[S11] a leader of 0.3.0 goes on with a follower that reloads with a task', onlyInAll, async ({ meet }) => {
+test('[S11] a leader of 0.15.0 goes on with a follower that reloads with a task', onlyInAll, async ({ meet }) => {
   const meadow = await meet('three browsers')
-  const old = await meadow.open((tab) => loadBuild(tab, '0.3.0'))
+  const old = await meadow.open((tab) => loadBuild(tab, '0.15.0'))
   const [, tab] = (await meadow.openAll(2)) as [Tab, Tab]
   await old.set('jobs/1', 'work')
   expect(await take(tab)).toBe(1)

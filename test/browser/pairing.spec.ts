@@ -2,7 +2,6 @@
 import { setTimeout } from 'node:timers/promises'
 import type { Page } from '@playwright/test'
 import { findFirefox } from '../../scripts/firefox.js'
-import { readCode } from '../../src/pairing/code.js'
 import { newSecret } from '../../src/shared/secret.js'
 import { FirefoxTab, launchFirefox } from './firefox.js'
 import { test as base, expect, onlyInAll, openTab, type PageJoinOptions, until } from './kit.js'
@@ -85,7 +84,7 @@ async function pair(host: KitTab, guest: KitTab, between = 0): Promise<void> {
   const code = await invite(host)
   const reply = await answer(guest, code)
   for (const one of [code, reply]) expect(one).toMatch(/^[\w-]{1,899}[A-Za-z0-9]$/)
-  expect(await readCode(reply, 'answer')).toMatchObject({ isPacked: true })
+  expect(Buffer.from(reply, 'base64url')[0], 'the version of a packed code').toBe(2)
   await setTimeout(between)
   expect
     .soft(await accept(host, code, reply), `${host.constructor.name} invites ${guest.constructor.name}`)
@@ -121,25 +120,13 @@ test('Chromium and Firefox pair, and further devices pair with either and meet a
   await takeTurns([ann, bob, cat, dan])
 })
 
-test(
-  'a page of 0.4.0 invites a new page, and is told to update when a new page invites it',
-  onlyInAll,
-  async ({ chromium, context }) => {
-    const [ann, tab] = [await chromium(), await openTab(context)]
-    await loadBuild(tab, '0.4.0')
-    const old = await load(new ChromiumTab(tab.page))
-    const refused = await old.evaluate(
-      (code) => window.kit.outcome(() => window.pairing.answer(code)),
-      await invite(ann),
-    )
-    expect(refused).toMatchObject({ ...refusal('version'), message: expect.stringContaining('update the app') })
-    await join(old)
-    await join(ann, { create: false })
-    const code = await invite(old)
-    expect(await accept(old, code, await answer(ann, `Bob: "${code}".`))).toMatchObject({ ok: true })
-    await takeTurns([old, ann])
-  },
-)
+test('a page of 0.4.0 is told to update when a new page invites it', onlyInAll, async ({ chromium, context }) => {
+  const [ann, tab] = [await chromium(), await openTab(context)]
+  await loadBuild(tab, '0.4.0')
+  const old = await load(new ChromiumTab(tab.page))
+  const refused = await old.evaluate((code) => window.kit.outcome(() => window.pairing.answer(code)), await invite(ann))
+  expect(refused).toMatchObject({ ...refusal('version'), message: expect.stringContaining('update the app') })
+})
 
 test('Firefox waits for another Firefox for longer than its own 5 s', onlyInAll, async ({ fox }) => {
   await pair(await fox(), await fox(), 15_000)

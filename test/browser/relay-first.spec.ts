@@ -10,8 +10,7 @@ const linkAt = ({ page }: Tab) => page.evaluate(() => window.kit.room.members.cu
 for (const [member, newcomer] of [
   ['present', 'present'],
   [previousRelease, 'present'],
-  ['0.6.0', 'present'],
-  ['present', '0.6.0'],
+  ['present', previousRelease],
 ] as const)
   test(
     `[F6] a newcomer (${newcomer}) and a member (${member}) of a private room use the relay at once, and later need no server`,
@@ -23,7 +22,7 @@ for (const [member, newcomer] of [
       try {
         const options = { ...meadow.options, secret: await createSecret('club') }
         const a = await meadow.open((tab) => loadBuild(tab, member))
-        await a.join('club', { ...options, ...(newcomer === '0.6.0' && { relayFirst: true }) })
+        await a.join('club', options)
         for (let i = 0; i < 10; i++) await a.set(`text ${i}`, 'x'.repeat(60_000))
         const b = await openTab(context)
         await loadBuild(b, newcomer)

@@ -17,6 +17,7 @@ test('[N10] the lives that 0.8.0 has stored show that a profile is a copy', only
     return peerId
   }
   const host = await bob.open()
+  await loadBuild(host, '0.15.0')
   await host.join('minutes', online)
   await host.set('title', 'Monday')
   const peerId = await visit(ann, '0.8.0', true)

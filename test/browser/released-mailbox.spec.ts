@@ -1,11 +1,14 @@
 /** The copies and marks that a page of a release has put into IndexedDB, in today's page. */
 import { createSecret } from '../../src/client/secret.js'
-import { isDue, type Release, releasesFrom } from '../released/builds.js'
+import { isBefore, isDue, oldestLive, type Release, releasesFrom } from '../released/builds.js'
 import { expect, type Tab, test, unless } from './kit.js'
 import type { Copies, Plan } from './pages/released-mailbox.js'
 import { loadBuild } from './released.js'
 
 type Build = Release | 'present'
+
+/** A release before `oldestLive` cannot read what today's code has stored, so today's takes its later turns. */
+const liveOr = (build: Build): Build => (build !== 'present' && isBefore(build, oldestLive) ? 'present' : build)
 
 async function load(tab: Tab, build: Build): Promise<void> {
   await loadBuild(tab, build)
@@ -34,37 +37,29 @@ async function planTrip(server: { url: string } | null | undefined) {
 }
 
 for (const release of releasesFrom('0.11.0'))
-  test(
-    `a browser downloads no copy that ${release} has cached, and the reverse`,
-    unless(isDue(release)),
-    async ({ meet }) => {
-      const meadow = await meet('three browsers')
-      const [ann, ben, { visit }] = [await meadow.open(), await meadow.open(), await planTrip(meadow.signaling)]
-      expect(await visit(ann, release)).toEqual({ visits: 1, downloads: 0 })
-      expect(await visit(ann, 'present')).toEqual({ visits: 2, downloads: 0 })
-      expect(await visit(ann, release)).toEqual({ visits: 3, downloads: 0 })
-      expect(await visit(ben, 'present')).toEqual({ visits: 4, downloads: 1 })
-    },
-  )
+  test(`a browser downloads no copy that ${release} has cached`, unless(isDue(release)), async ({ meet }) => {
+    const meadow = await meet('three browsers')
+    const [ann, ben, { visit }] = [await meadow.open(), await meadow.open(), await planTrip(meadow.signaling)]
+    expect(await visit(ann, release)).toEqual({ visits: 1, downloads: 0 })
+    expect(await visit(ann, 'present')).toEqual({ visits: 2, downloads: 0 })
+    expect(await visit(ann, liveOr(release))).toEqual({ visits: 3, downloads: 0 })
+    expect(await visit(ben, 'present')).toEqual({ visits: 4, downloads: 1 })
+  })
 
 for (const release of releasesFrom('0.12.0')) {
-  test(
-    `[X11] a browser downloads no layer that ${release} has cached, and the reverse`,
-    unless(isDue(release)),
-    async ({ meet }) => {
-      const meadow = await meet('three browsers')
-      const [ann, { visit, versions }] = [await meadow.open(), await planTrip(meadow.signaling)]
-      await visit(ann, release, { addsPhoto: true })
-      for (const [i, build] of ([release, 'present', release] as const).entries()) {
-        expect(await visit(ann, build, {})).toEqual({ visits: i + 2, downloads: 0 })
-        expect(versions().filter((version) => version === 2).length).toBeGreaterThan(1)
-      }
-    },
-  )
+  test(`[X11] a browser downloads no layer that ${release} has cached`, unless(isDue(release)), async ({ meet }) => {
+    const meadow = await meet('three browsers')
+    const [ann, { visit, versions }] = [await meadow.open(), await planTrip(meadow.signaling)]
+    await visit(ann, release, { addsPhoto: true })
+    for (const [i, build] of ([release, 'present', liveOr(release)] as const).entries()) {
+      expect(await visit(ann, build, {})).toEqual({ visits: i + 2, downloads: 0 })
+      expect(versions().filter((version) => version === 2).length).toBeGreaterThan(1)
+    }
+  })
 
   for (const [writer, sender] of [
     [release, 'present'],
-    ['present', release],
+    ...(isBefore(release, oldestLive) ? [] : [['present', release] as const]),
   ] as const)
     test(
       `[X8] the ${sender} page reads the marks of the ${writer} page, and sends the document that they name`,
@@ -78,7 +73,7 @@ for (const release of releasesFrom('0.12.0')) {
         await visit(ann, writer, { types: 'Pack boots', isRefused: true })
         expect(await hasUnsentWork(ann, sender)).toBe(true)
         await visit(ann, sender, {})
-        expect(await hasUnsentWork(ann, writer)).toBe(false)
+        expect(await hasUnsentWork(ann, liveOr(writer))).toBe(false)
         expect(await visit(ben, sender, { types: '' })).toMatchObject({ visits: 4, text: 'Pack boots' })
       },
     )

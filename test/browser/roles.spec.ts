@@ -64,11 +64,11 @@ test('[M4] two players go on while three spectators sleep, and then a spectator 
 })
 
 test(
-  '[M4] a leader of 0.3.0 takes and gives a vote, also of a page whose worker has died',
+  '[M4] a leader of 0.15.0 takes and gives a vote, also of a page whose worker has died',
   onlyInAll,
   async ({ meet }) => {
     const meadow = await meet('three browsers')
-    const old = await meadow.open((tab) => loadBuild(tab, '0.3.0'))
+    const old = await meadow.open((tab) => loadBuild(tab, '0.15.0'))
     const spectator = await meadow.open()
     await expectVoters(old, [old, spectator])
     expect(await setRole(spectator, 'learner')).toBe('learner')

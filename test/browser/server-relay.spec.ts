@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url'
 import type { WebSocketRoute } from '@playwright/test'
 import { freePort } from '../../scripts/port.js'
 import { createSignalingServer, type SignalingServer, type SignalingServerOptions } from '../../src/signaling/index.js'
-import { buildRelease, isBefore, isDue, isInHistory, type Release, releaseNames } from '../released/builds.js'
+import { buildRelease, isDue, isInHistory, oldestLive, type Release, releasesFrom } from '../released/builds.js'
 import { test as base, expect, type Meadow, onlyInAll, openTab, type Tab, unless } from './kit.js'
 import { loadBuild } from './released.js'
 
@@ -148,19 +148,14 @@ test('a page uses the ICE servers of the signaling server, unless it gives its o
   expect([await urlsOf(a), await urlsOf(b)]).toEqual([[`stun:127.0.0.1:${meadow.signaling?.stunPort}`], []])
 })
 
-for (const release of releaseNames) {
+for (const release of releasesFrom(oldestLive)) {
   test(
     `a page of ${release} shares a room at a server with STUN and relay`,
     unless(isDue(release)),
     async ({ serve }) => {
       const meadow = await serve({ stun })
       const open = (build: Release | 'present') => meadow.open((tab) => loadBuild(tab, build))
-      // Today's pages refuse releases before 0.3.0, which the server still serves.
-      await expectWrite(
-        await open(release),
-        await open(isBefore(release, '0.3.0') ? release : 'present'),
-        'of the release',
-      )
+      await expectWrite(await open(release), await open('present'), 'of the release')
       expect(meadow.signaling?.metrics()).toMatchObject({ relayPackets: 0, undeliverable: 0 })
     },
   )

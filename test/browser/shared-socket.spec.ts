@@ -6,7 +6,7 @@ import type { JSHandle, Page } from '@playwright/test'
 import { freePort } from '../../scripts/port.js'
 import type { Room } from '../../src/index.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
-import { buildRelease, isBefore, isInHistory, releaseNames } from '../released/builds.js'
+import { buildRelease, isInHistory, oldestLive, releasesFrom } from '../released/builds.js'
 import { expect, onlyInAll, openTab, test } from './kit.js'
 
 const names = (count: number): string[] => Array.from({ length: count }, (_, index) => `document ${index}`)
@@ -54,16 +54,15 @@ test('20 rooms of a page share a socket, whatever happens to one of them, and ag
   }
 })
 
-for (const release of releaseNames) {
-  const [each, connections] = isBefore(release, '0.3.0') ? ['room', 6] : ['page', 2]
-  test(`a server of ${release} gets a socket for each ${each}`, onlyInAll, async ({ browser }) => {
+for (const release of releasesFrom(oldestLive)) {
+  test(`a server of ${release} gets a socket for each page`, onlyInAll, async ({ browser }) => {
     test.skip(!isInHistory(release), `the history has no ${release}`)
     const entry = pathToFileURL(join(await buildRelease(release), 'signaling/index.js')).href
     const released: { createSignalingServer: typeof createSignalingServer } = await import(entry)
     const server = await released.createSignalingServer({ port: await freePort(), host: '127.0.0.1', settleMs: 0 })
     const tabs = [await openTab(await browser.newContext()), await openTab(await browser.newContext())]
     for (const { page } of tabs) await joinAll(page, names(3), server.url)
-    expect(server.metrics()).toMatchObject({ connections, peers: 6, registrations: 3, refused: { malformed: 0 } })
+    expect(server.metrics()).toMatchObject({ connections: 2, peers: 6, registrations: 3, refused: { malformed: 0 } })
     for (const { page } of tabs) await page.context().close()
     await server.close()
   })

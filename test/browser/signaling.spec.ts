@@ -53,7 +53,7 @@ test('a page enters with a token for the address of its private room, and is tol
   await server.close()
 })
 
-for (const build of ['0.2.0', 'present'] as const) {
+for (const build of ['0.15.0', 'present'] as const) {
   test(
     `[F2] a page of ${build} takes its place at the server back from a socket that claims a later life`,
     onlyInAll,

@@ -1,6 +1,5 @@
 import type { BrowserContext, Page } from '@playwright/test'
 import { expect, openTab, test, until } from './kit.js'
-import { loadBuild } from './released.js'
 
 /** A page of its own that has joined, without waiting for the room. */
 async function enter(context: BrowserContext, room: string, options = {}): Promise<Page> {
@@ -222,38 +221,6 @@ test('what other peers have saved too is acknowledged, and a peer that is not th
   expect(await setFor('majority', 20_000)).toEqual({ acked: [b.peerId], missing: [] })
   const name = 'NotAcknowledgedError'
   expect(await setFor(5, 100)).toMatchObject({ name, acked: expect.arrayContaining([b.peerId]) })
-})
-
-test('a resolve that keeps both texts has each once beside a page of 0.8.0', async ({ meet }) => {
-  const meadow = await meet('three browsers')
-  const tabs = [await meadow.open((tab) => loadBuild(tab, '0.8.0')), await meadow.open()]
-  const opening = tabs.map(({ page }) =>
-    page.evaluateHandle(async () => {
-      const text = window.kit.room.variable<string>('text', {
-        conflict: {
-          async resolve({ versions }) {
-            // This page's own edit is sent first.
-            await Promise.resolve()
-            // The page hears nothing meanwhile, so the two answers cross.
-            for (const end = Date.now() + 1_000; Date.now() < end; );
-            const ownFirst = [...versions].sort((a, b) => Number(b.mine) - Number(a.mine))
-            return ownFirst.map(({ value }) => value).join('')
-          },
-        },
-      })
-      await text.synced
-      return text
-    }),
-  )
-  const texts = await Promise.all(opening)
-  for (const [i, text] of texts.entries())
-    await text.evaluate((text, value) => {
-      void text.set(value, { replaces: [] })
-    }, 'ab'.charAt(i))
-  for (const text of texts)
-    await expect
-      .poll(() => text.evaluate(({ versions }) => versions.map(({ value }) => value).sort()))
-      .toEqual(['ab', 'ba'])
 })
 
 test("an app's own plain events, such as `new Event('storage')`, throw in no listener", async ({ context }) => {

@@ -5,6 +5,7 @@ import { baseVersion } from '../../src/machine/version.js'
 import {
   isBefore,
   isDue,
+  oldestLive,
   previousRelease,
   type Release,
   releaseNames,
@@ -56,7 +57,7 @@ async function machineOf(tab: Tab): Promise<number> {
   return (await tab.metrics()).machineVersion
 }
 
-/** The machine version of a new room of that release. From 0.4.0 on it rises only for a command that needs it. */
+/** The machine version of a new room of that release. From 0.4.0 to 0.15.0 it rises only for a command that needs it. */
 function foundedAt(release: Release): number {
   return releases[isBefore(release, '0.4.0') ? release : '0.3.0'].machineVersion
 }
@@ -82,15 +83,15 @@ async function shareVariable(tabs: readonly Tab[]): Promise<void> {
 
 for (const meeting of ['one browser', 'three browsers'] as const) {
   test.describe(`[F5] in ${meeting}`, () => {
-    for (const release of releasesFrom('0.3.0'))
+    for (const release of releasesFrom(oldestLive))
       test(
         `tabs of ${release} and of today share a room, also after the older one has left`,
         unless(meeting === 'three browsers' && isDue(release)),
         async ({ meet }) => {
           const meadow = await meet(meeting)
           const tabs = [await meadow.open((tab) => loadBuild(tab, release)), await meadow.open(), await meadow.open()]
-          for (const version of [foundedAt(release), baseVersion]) {
-            for (const tab of tabs) await expect.poll(() => machineOf(tab)).toBe(version)
+          for (const isLedByOld of [true, false]) {
+            if (!isLedByOld) for (const tab of tabs) await expect.poll(() => machineOf(tab)).toBe(baseVersion)
             await work(tabs)
             await shareVariable(tabs)
             await tabs.shift()?.close()
@@ -98,7 +99,7 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
         },
       )
 
-    for (const release of ['0.3.0', previousRelease] as const)
+    for (const release of [previousRelease] as const)
       test(
         `updates compete with the swaps of a leader of ${release}, and none is lost`,
         unless(meeting === 'three browsers' && isDue(release)),
@@ -123,7 +124,7 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
         },
       )
 
-    for (const release of releasesFrom('0.3.0'))
+    for (const release of releasesFrom(oldestLive))
       test(
         `a tab of ${release} joins a room that was founded today`,
         unless(meeting === 'three browsers' && isDue(release)),
@@ -133,14 +134,14 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
         },
       )
 
-    for (const release of ['0.1.0', '0.2.0'] as const)
+    for (const release of ['0.2.0', '0.12.0'] as const)
       for (const [founding, coming] of [
         [release, 'present'],
         ['present', release],
       ] as const)
         test(
           `[F1] a tab of ${coming} is refused by a room of ${founding}, and both are told`,
-          unless(meeting === 'three browsers' && release === '0.2.0'),
+          unless(meeting === 'three browsers' && release === '0.12.0'),
           async ({ meet }) => {
             const meadow = await meet(meeting)
             const member = await meadow.open((tab) => loadBuild(tab, founding))
@@ -150,7 +151,7 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
               return names
             })
             const joining = meadow.open((tab) => loadBuild(tab, coming))
-            await expect(joining).rejects.toThrow(/join: IncompatiblePeerError.*5 to 7/)
+            await expect(joining).rejects.toThrow(/join: IncompatiblePeerError.*version/)
             await expect.poll(() => errors.jsonValue()).toContain('IncompatiblePeerError')
             await work([member])
           },
@@ -205,7 +206,7 @@ for (const release of releaseNames) {
   )
 }
 
-for (const release of releasesFrom('0.5.0'))
+for (const release of releasesFrom(oldestLive))
   test(
     `[F5] a page of ${release} takes over an identity that today's code has stored`,
     unless(isDue(release)),

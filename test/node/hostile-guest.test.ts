@@ -288,7 +288,7 @@ async function survivors<T>(
 
 async function openText(link: Link): Promise<Y.Doc> {
   const doc = new Y.Doc()
-  link.send({ type: 'open', name: 'text', vector: Uint8Array.of(0) })
+  link.send({ type: 'open', receipts: true, name: 'text', vector: Uint8Array.of(0) })
   await until(() => link.all('cursors').length > 0)
   for (const { update } of link.all('document')) Y.applyUpdate(doc, update)
   onTestFinished(() => doc.destroy())
@@ -298,7 +298,7 @@ async function openText(link: Link): Promise<Y.Doc> {
 /** Resolves when the member has read all earlier messages. */
 async function readBack(link: Link, name = 'notes'): Promise<unknown> {
   const count = link.all('view').length
-  link.send({ type: 'observe', name })
+  link.send({ type: 'observe', together: true, name })
   await until(() => link.all('view').length > count)
   return decodeValue(link.all('view')[count]?.value ?? new Uint8Array())
 }
@@ -336,7 +336,8 @@ describe.for(['relay', 'direct'] as const)('[U1] on the %s path', (path) => {
     const eve = eveWith(hall.tickets.reader)
     const earlier = await eve.visit(path)
     await readBack(earlier)
-    const next = (link: Link) => link.frame(kinds.last, writeMessage({ type: 'observe', name: 'notes' }))
+    const next = (link: Link) =>
+      link.frame(kinds.last, writeMessage({ type: 'observe', together: true, name: 'notes' }))
     const frames: Record<string, (link: Link) => Uint8Array | undefined> = {
       replayed: (link) => link.sent[0],
       renumbered: (link) => flipped(link.sent[0] as Uint8Array, 3),
@@ -362,7 +363,7 @@ describe.for(['relay', 'direct'] as const)('[U1] on the %s path', (path) => {
     const claim = { user, role: 'staff', guest: { user, role: 'staff' } }
     const link = await eve.visit(path, { ...claim, browser: Buffer.from(user.slice('guest:'.length), 'hex') })
 
-    link.send({ type: 'observe', name: 'notes', ...claim })
+    link.send({ type: 'observe', together: true, name: 'notes', ...claim })
     await until(() => link.all('view').length > 0)
     await openText(link)
 
@@ -381,8 +382,8 @@ describe.for(['relay', 'direct'] as const)('[U1] on the %s path', (path) => {
     const values = ['salary', 'plan', 'text', '', '__proto__', 'constructor', 'comity:guests', 'none']
     const documents = ['diary', 'notes']
 
-    for (const name of [...values, 'broken']) link.send({ type: 'observe', name })
-    for (const name of documents) link.send({ type: 'open', name, vector: Uint8Array.of(0) })
+    for (const name of [...values, 'broken']) link.send({ type: 'observe', together: true, name })
+    for (const name of documents) link.send({ type: 'open', receipts: true, name, vector: Uint8Array.of(0) })
     for (const name of [...values, ...documents, 'unasked']) {
       link.send({ type: 'edit', name, update: Y.encodeStateAsUpdate(docWith('forged')) })
       link.send({ type: 'cursor', name, state: '{}' })
@@ -401,16 +402,18 @@ describe.for(['relay', 'direct'] as const)('[U1] on the %s path', (path) => {
     const doc = await openText(link)
     doc.on('update', (update: Uint8Array) => link.send({ type: 'edit', name: 'text', update, mayEdit: true }))
 
+    const refusals = () => link.all('receipt').flatMap(({ refusal }) => refusal ?? [])
     link.send({ type: 'cursor', name: 'text', state: '{"name":"eve"}' })
     doc.getText().delete(0, 3)
-    await until(() => link.all('fault').length === 1)
     doc.getText().insert(0, 'no')
-    await until(() => link.all('fault').length === 2)
     // Yjs would keep this one until the first insertion has come.
     doc.getText().insert(0, 'later')
-    await until(() => link.all('fault').length === 3)
+    await until(() => refusals().length > 0)
+    // The answer to a further `open` shows that the member has read all three.
+    link.send({ type: 'open', receipts: true, name: 'text', vector: Uint8Array.of(0) })
+    await until(() => link.all('document').length === 2)
 
-    expect(link.all('fault').map(({ reason }) => reason)).toEqual(Array(3).fill('read-only'))
+    expect(new Set(refusals())).toEqual(new Set(['read-only']))
     expect(await hall.state()).toEqual(before)
   })
 
@@ -441,7 +444,8 @@ describe.for(['relay', 'direct'] as const)('[U1] on the %s path', (path) => {
 
     const revoking = hall.guests.revoke(ticket)
     link.send(edit)
-    for (const message of [{ type: 'open', name: 'text', vector: Uint8Array.of(0) }, edit]) ready.send(message)
+    for (const message of [{ type: 'open', receipts: true, name: 'text', vector: Uint8Array.of(0) }, edit])
+      ready.send(message)
     await until(() => link.ended !== null && ready.ended !== null)
     await revoking
     const isOfTicket = ({ key }: { key: string }) => key.endsWith(ticketIdOf(eve.ticket))
@@ -547,9 +551,15 @@ it('[U13] a guest that floods its data channel loses only that link', async () =
   const floods: Record<string, [reason: string, act: (link: Link) => void]> = {
     pings: ['rate', (link) => times(flood, () => link.write(kinds.ping))],
     acknowledgements: ['rate', (link) => times(flood, () => link.acknowledge(2 ** 32 - 1))],
-    observe: ['rate', (link) => times(flood, () => link.send({ type: 'observe', name: 'notes' }))],
-    open: ['rate', (link) => times(flood, () => link.send({ type: 'open', name: 'text', vector: Uint8Array.of(0) }))],
-    names: ['protocol', (link) => times(namesMax + 1, (i) => link.send({ type: 'observe', name: `${i}` }))],
+    observe: ['rate', (link) => times(flood, () => link.send({ type: 'observe', together: true, name: 'notes' }))],
+    open: [
+      'rate',
+      (link) => times(flood, () => link.send({ type: 'open', receipts: true, name: 'text', vector: Uint8Array.of(0) })),
+    ],
+    names: [
+      'protocol',
+      (link) => times(namesMax + 1, (i) => link.send({ type: 'observe', together: true, name: `${i}` })),
+    ],
     'a huge frame': ['protocol', (link) => link.write(kinds.last, new Uint8Array(pieceBytes + 1))],
     'an endless message': [
       'protocol',

@@ -59,20 +59,11 @@ describe.runIf(isDue('0.4.0') && isInHistory('0.4.0'))(
       old = await import(/* @vite-ignore */ pathToFileURL(join(await buildRelease('0.4.0'), 'node/index.js')).href)
     }, 600_000)
 
-    it.each(['old, new, new', 'new, new, old'])('the peers %s meet in that order', async (order) => {
-      const bus = new Bus()
-      const rooms: today.Room[] = []
-      for (const kind of order.split(', ')) rooms.push(await enter(bus, kind === 'old' ? old : undefined))
-      await rooms[0]?.store.set('move', 'e4')
-      expect((await rooms[2]?.store.get('move'))?.value).toBe('e4')
-      await allLinked(rooms)
-    })
-
-    it('two peers that open a room at once share it', async () => {
-      const bus = new Bus()
-      const rooms = await Promise.all([enter(bus, old), enter(bus)])
-      const booked = rooms.map((room) => room.store.compareAndSet('seat', { revision: 0 }, room.peerId))
-      expect((await Promise.all(booked)).sort()).toEqual([false, true])
+    it.each(['old', 'new'])('the peer that joins the room of the %s one gets IncompatiblePeerError', async (first) => {
+      const [bus, codes] = [new Bus(), first === 'old' ? [old, undefined] : [undefined, old]]
+      const member = await enter(bus, codes[0])
+      await expect(enter(bus, codes[1])).rejects.toMatchObject({ name: 'IncompatiblePeerError' })
+      await member.store.set('move', 'e4')
     })
   },
 )

@@ -40,6 +40,9 @@ export const releaseNames = Object.keys(releases) as readonly Release[]
 
 export const previousRelease = releaseNames.at(-1) as Release
 
+/** The oldest release that the handshake cannot tell from the previous one. Peers before it are refused. */
+export const oldestLive: Release = '0.13.0'
+
 /** The releases from this one on, the oldest first. */
 export function releasesFrom(first: Release): Release[] {
   return releaseNames.slice(releaseNames.indexOf(first))

@@ -59,7 +59,7 @@ describe('as in release 0.4.0', () => {
     ],
   ] as const)('a pairing code of version 1 is read as an %s', async (kind, code) => {
     const sdp = 'v=0\r\na=candidate:1 1 udp 2122260223 192.0.2.1 50000 typ host\r\n'
-    expect(await readCode(code, kind)).toEqual({ kind, id: '0123456789ab', sdp, isPacked: false })
+    expect(await readCode(code, kind)).toEqual({ kind, id: '0123456789ab', sdp })
   })
 
   describe('a transport', () => {
@@ -121,7 +121,7 @@ describe('as in release 0.5.0', () => {
     ],
   ] as const)('a pairing code of version 2 is read and written as an %s', async (kind, role, code) => {
     const read = await readCode(code, kind)
-    expect(read).toMatchObject({ kind, id: '0123456789ab', isPacked: true })
+    expect(read).toMatchObject({ kind, id: '0123456789ab' })
     expect(read.sdp.split('\r\n').filter((line) => /^a=(ice-[up]|fingerprint|setup|candidate)/.test(line))).toEqual([
       'a=ice-ufrag:Ab+9',
       'a=ice-pwd:0123456789abcdefghijK/',

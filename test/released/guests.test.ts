@@ -5,9 +5,9 @@ import { expect, it, onTestFinished } from 'vitest'
 import { serveGuests } from '../../src/guests/index.js'
 import * as today from '../../src/node/index.js'
 import type * as signaling from '../../src/signaling/index.js'
-import { buildRelease, isDue, isInHistory, releaseNames } from './builds.js'
+import { buildRelease, isDue, isInHistory, oldestLive, releasesFrom } from './builds.js'
 
-it.for(releaseNames.filter(isDue).filter(isInHistory))(
+it.for(releasesFrom(oldestLive).filter(isDue).filter(isInHistory))(
   '[U5] a guest gets a direct link through a server of %s',
   { timeout: 600_000 },
   async (release) => {

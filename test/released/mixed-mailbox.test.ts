@@ -9,12 +9,12 @@ import { World } from '../../src/simulation/doubles/world.js'
 import { keepVersions } from '../../src/versions/index.js'
 import { ComityProvider } from '../../src/yjs/index.js'
 import { everyNth } from '../thorough.js'
-import { isBefore, isDue, isInHistory, type Release, releasesFrom } from './builds.js'
-import { loadPeerCode, MixedRoom, peerFiles, today } from './mixed-room.js'
+import { isDue, isInHistory, oldestLive, type Release, releasesFrom } from './builds.js'
+import { MixedRoom, peerFiles, today } from './mixed-room.js'
 import { photo, rules } from './stored-mailbox.js'
 
 const present = { ...today, ComityProvider, mailbox, observeMailbox }
-type Code = typeof present
+type Code = typeof present & { readonly isOf011?: boolean }
 
 /** A room in which each person chooses the code of each visit. A person keeps one browser. */
 function openRoom(seed: string) {
@@ -38,7 +38,8 @@ function openRoom(seed: string) {
 
   async function enter(code: Code, user: string, box?: MailboxOptions) {
     const options = {
-      defaults: '2027-01',
+      // The code of 0.11.0 has only this one.
+      defaults: (code.isOf011 ? '2027-01' : '2027-02') as '2027-02',
       signaling: 'ws://localhost/signal',
       mailbox: code.mailbox('/signal', box),
     } as const
@@ -88,11 +89,12 @@ function openRoom(seed: string) {
 }
 
 /** In one bundle, since an entry finds only the peers of its own copy of the core. */
-function loadCode(release: Release): Promise<Code> {
-  return importRelease(release, [...peerFiles, 'src/mailbox/index.ts', 'src/yjs/index.ts'])
+async function loadCode(release: Release): Promise<Code> {
+  const code = await importRelease<Code>(release, [...peerFiles, 'src/mailbox/index.ts', 'src/yjs/index.ts'])
+  return { ...code, isOf011: release === '0.11.0' }
 }
 
-describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))("pages of %s and today's", (release) => {
+describe.each(releasesFrom(oldestLive).filter(isDue).filter(isInHistory))("pages of %s and today's", (release) => {
   let loaded: Promise<Code> | undefined
   const codes = async (first: string): Promise<readonly [Code, Code]> => {
     loaded ??= loadCode(release)
@@ -122,7 +124,7 @@ describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))("pages o
     }
   })
 
-  for (const first of isBefore(release, '0.12.0') ? [] : ['older', 'newer'])
+  for (const first of ['older', 'newer'])
     it(`[X11] send changes that rest on each other's, after the ${first} page has sent the base`, async () => {
       const [one, other] = await codes(first)
       const { enter, done, stage } = openRoom(`changes ${first}`)
@@ -159,14 +161,17 @@ describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))("pages o
 
   const partings = ['older', 'newer'].flatMap((first) => ['ann', 'ben'].map((absent) => [first, absent] as const))
   it.each(everyNth(partings, 2))(
-    '[X9][X10] settle in one room, if the %s page leads, each has a witness if it can, and %s goes offline',
+    '[X9][X10] settle in one room, if the %s page leads and %s goes offline',
     async (first, absent) => {
       const { world, stage, until, done } = openRoom(`witness ${first} ${absent}`)
       const rooms: Room[] = []
       for (const [i, code] of (await codes(first)).entries()) {
-        const hasWitness = code === present || !isBefore(release, '0.12.0')
-        const [user, defaults] = [i === 0 ? 'ann' : 'ben', hasWitness ? '2027-02' : '2027-01'] as const
-        const options = { defaults, signaling: 'ws://localhost/signal', mailbox: code.mailbox('/signal') }
+        const user = i === 0 ? 'ann' : 'ben'
+        const options = {
+          defaults: '2027-02',
+          signaling: 'ws://localhost/signal',
+          mailbox: code.mailbox('/signal'),
+        } as const
         const room = await done(stage.open(code, user, user, options).joined)
         await done(room.store.set(`before/${user}`, 1))
         rooms.push(room)
@@ -212,7 +217,7 @@ describe.runIf(isInHistory('0.11.0'))('a page of 0.11.0', () => {
         const bytes = (await seal(contentOfNote({ browser: 'another', at: 0 }), key)) as Uint8Array
         box.set(await idOf(bytes), bytes)
       }
-      const unread = [...box.keys()].slice(what === 'a note' ? -1 : 0)
+      const unread = [...box.keys()]
 
       const ann = await enter(older, 'ann')
       await done(ann.room.store.set('more', 1))
@@ -251,8 +256,7 @@ describe.runIf(isInHistory('0.11.0'))('a page of 0.11.0', () => {
 })
 
 describe.runIf(isInHistory('0.12.0'))("[F5][S19] a page of 0.12.0 at today's barrier", () => {
-  const options = { parties: 2, count: 'users', timeout: Infinity } as const
-  const lasting = { ...options, lasting: true }
+  const lasting = { parties: 2, count: 'users', timeout: Infinity, lasting: true } as const
   let loaded: Promise<Code> | undefined
 
   async function table(seed: string) {
@@ -270,22 +274,6 @@ describe.runIf(isInHistory('0.12.0'))("[F5][S19] a page of 0.12.0 at today's bar
     }
     return { older: await loaded, open, world, stage, done, until }
   }
-
-  it('plays on without the option, and keeps a page with it waiting for an update', async () => {
-    const { older, open, done } = await table('plain')
-    const ann = await done((await open(present, 'ann')).joined)
-    const ben = await done((await open(older, 'ben')).joined)
-    // Alone, she would raise the room's version.
-    await done(ben.ready)
-    await expect(done(ann.barrier('other', lasting).wait())).rejects.toMatchObject({
-      name: 'IncompatiblePeerError',
-      message: expect.stringContaining('lasting: true needs machine version 8'),
-    })
-    const [hers, his] = await done(
-      Promise.all([ann, ben].map((room) => room.barrier('match', options).wait({ value: 1 }))),
-    )
-    expect([hers, (await done(ann.metrics())).machineVersion]).toEqual([his, 6])
-  })
 
   it.each([
     ['the room', true],
@@ -347,31 +335,7 @@ describe.runIf(isInHistory('0.12.0'))("[F5][S19] a page of 0.12.0 at today's bar
   })
 })
 
-it.runIf(isInHistory('0.10.0'))('[X4] a follower sends the copy of a room whose leader runs 0.10.0', async () => {
-  const world = new World('mixed mailbox')
-  const stage = new MixedRoom(world, 10)
-  const options = { defaults: '2027-01', signaling: 'ws://localhost/signal' } as const
-  const within = async <T>(promise: Promise<T>) => (await Promise.all([promise, world.run(5_000)]))[0]
-  const open = (user: string) => stage.open(today, user, user, { ...options, mailbox: mailbox('/signal') })
-
-  const ann = stage.open(await loadPeerCode('0.10.0'), 'ann', 'ann', options)
-  const older = await within(ann.joined)
-  const ben = open('ben')
-  const newer = await within(ben.joined)
-  await within(newer.store.set('ben', 1))
-  await within(older.store.set('ann', 1))
-  expect([newer.leader, newer.unsaved.current, observeMailbox(newer).current]).toEqual([
-    older.peerId,
-    0,
-    { state: 'current' },
-  ])
-  for (const { thread } of [ann, ben]) thread.die()
-
-  const { store } = await within(open('cat').joined)
-  expect((await within(store.entries(''))).map(({ key }) => key)).toEqual(['ann', 'ben'])
-})
-
-describe.each(releasesFrom('0.13.0').filter(isDue).filter(isInHistory))(
+describe.each(releasesFrom(oldestLive).filter(isDue).filter(isInHistory))(
   'a page of %s, which files no versions,',
   (release) => {
     it('deletes everything, and the last version returns for both releases', async () => {

@@ -43,7 +43,7 @@ export const rules: ReplicateOptions<readonly Roll[], string> = {
 }
 
 /** Shares the game `dice` with all guests. Resolves when it and the tickets have loaded. */
-export async function serve(room: Room, dice: string = rules.dice) {
+export async function serve(room: Room, dice: unknown = rules.dice) {
   const errors: unknown[] = []
   const onError = (error: unknown) => errors.push(error)
   const guests = serveGuests(room, { onError })

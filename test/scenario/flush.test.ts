@@ -107,25 +107,6 @@ describe('flush() among pages', () => {
     expect(metricsOf(tabs[2]).bytesReceived).toBeLessThan(4_000_000)
   })
 
-  it('reaches a page of 0.3.0, which does not confirm', async () => {
-    const { story, tabs } = await room('old', 2)
-    const old = new Y.Doc()
-    const channel = tabs[1].page.room.channel<{ type: string; data: Uint8Array; question: number }>(
-      'yjs/document/notes',
-    )
-    channel.listen(({ type, data, question }, to) => {
-      if (type === 'update') Y.applyUpdate(old, data)
-      if (type === 'ask')
-        void channel.send({ type: 'answer', data: Y.encodeStateAsUpdate(old, data), question }, { to })
-    })
-    const ann = new Editor(tabs[0])
-    for (const text of ['a', 'ba']) {
-      ann.text.insert(0, text[0] as string)
-      expect((await story.settle(ann.provider.flush(), 1_000)).pages).toEqual([tabs[1].page.peerId])
-      expect(old.getText('text').toString()).toBe(text)
-    }
-  })
-
   it('rejects by name if it cannot go on', async () => {
     const { story, tabs } = await room('rejects', 2)
     const [ann] = [new Editor(tabs[0]), new Editor(tabs[1])]

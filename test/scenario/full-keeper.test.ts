@@ -1,9 +1,4 @@
-/** A keeper that cannot store all of a Yjs document gives pages what it has, and tells them that this is not all. */
-import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
-import { beforeAll, describe, expect, it, vi } from 'vitest'
-import { ComityProvider } from '../../src/yjs/index.js'
-import { buildRelease, isDue, isInHistory } from '../released/builds.js'
+import { describe, expect, it, vi } from 'vitest'
 import { isThorough } from '../thorough.js'
 import { Editor, type Keeper, keptRoom, newcomer, peerOf, textWhenSynced } from './editors.js'
 import { metricsOf, type Story } from './story.js'
@@ -11,17 +6,12 @@ import { metricsOf, type Story } from './story.js'
 /** The bytes of each half of Ann's document. They outweigh all other traffic of a story. */
 const half = 400_000
 const tooLarge = { name: 'LimitExceededError', limit: 'documentBytes' }
-const hasRelease = isDue('0.6.0') && isInHistory('0.6.0')
-const released = async (file: string) =>
-  import(/* @vite-ignore */ pathToFileURL(join(await buildRelease('0.6.0'), 'yjs', file)).href)
-
-beforeAll(async () => void (hasRelease && (await buildRelease('0.6.0'))), 600_000)
 
 /** The keeper has the first half of Ann's text, and no space for the second. */
-async function nearlyFull(seed: string, Provider = ComityProvider, bytes = half) {
+async function nearlyFull(seed: string, bytes = half) {
   const { story, keeper, tabs } = await keptRoom(seed, 1)
   keeper.limits.documentBytes = bytes * 1.5
-  const ann = new Editor(tabs[0], { Provider })
+  const ann = new Editor(tabs[0])
   ann.text.insert(0, 'a'.repeat(bytes))
   await story.settle(ann.provider.flush(), 60_000)
   const overfill = (): Promise<void> => {
@@ -48,40 +38,35 @@ async function read(story: Story, options: ConstructorParameters<typeof Editor>[
   return shown
 }
 
-describe.each(hasRelease ? ['today', '0.6.0'] : ['today'])('with pages of %s, a full keeper', (release) => {
-  let Provider = ComityProvider
-  beforeAll(async () => {
-    if (release !== 'today') Provider = (await released('index.js')).ComityProvider
-  })
-
+describe('a full keeper', () => {
   it('tells readers of the edits that it lacks, also after a crash, until it has them', async () => {
-    const { story, keeper, ann, overfill } = await nearlyFull('lacks', Provider)
+    const { story, keeper, ann, overfill } = await nearlyFull('lacks')
     await overfill()
     ann.provider.disconnect()
     await restart(story, keeper)
-    expect(await read(story, { Provider })).toMatchObject({ length: half, errors: [tooLarge] })
+    expect(await read(story)).toMatchObject({ length: half, errors: [tooLarge] })
     keeper.limits.documentBytes *= 2
-    const ben = new Editor(await newcomer(story), { Provider })
+    const ben = new Editor(await newcomer(story))
     ben.text.insert(0, '!')
     await story.settle(ben.provider.flush())
-    expect(await read(story, { Provider })).toMatchObject({ length: half + 1, errors: [tooLarge] })
+    expect(await read(story)).toMatchObject({ length: half + 1, errors: [tooLarge] })
     ann.provider.connect()
     await story.settle(ann.provider.flush())
     expect(ann.errors).toHaveLength(1)
     for (const { provider } of [ann, ben]) provider.disconnect()
     await restart(story, keeper)
-    expect(await read(story, { Provider })).toEqual({ length: 2 * half + 1, errors: [] })
+    expect(await read(story)).toEqual({ length: 2 * half + 1, errors: [] })
   })
 
   it.each(isThorough ? [0, 100, 1_000, 3_000, 4_500, 5_000, 9_500, 10_000, 12_000, 30_000] : [5_000])(
     'gives its half to a newcomer that comes %i ms after the refusal, if the author goes meanwhile',
     async (after) => {
-      const { story, ann, overfill } = await nearlyFull(`serves ${after}`, Provider)
+      const { story, ann, overfill } = await nearlyFull(`serves ${after}`)
       await overfill()
       await story.pass(after)
       const tab = await newcomer(story)
       story.sim.ether.narrow(tab.browser.id, 2_000)
-      const cy = new Editor(tab, { Provider })
+      const cy = new Editor(tab)
       await story.pass(500)
       ann.tab.close()
       await story.until(() => cy.provider.synced, 30_000)
@@ -93,38 +78,37 @@ describe.each(hasRelease ? ['today', '0.6.0'] : ['today'])('with pages of %s, a 
   it.each(isThorough ? [0, 20, 50, 100, 200, 400, 800, 1_600, 3_200] : [400])(
     'does not restart a download that began %i ms before the refusal',
     async (before) => {
-      const { story, keeper, ann } = await nearlyFull(`loading ${before}`, Provider)
+      const { story, keeper, ann } = await nearlyFull(`loading ${before}`)
       const tab = await newcomer(story)
       ann.provider.disconnect()
       ann.text.insert(half, 'b'.repeat(half))
       story.sim.ether.narrow(tab.browser.id, 1_000)
-      const cy = new Editor(tab, { Provider })
+      const cy = new Editor(tab)
       await story.pass(before)
       ann.provider.connect()
       await story.pass(40_000)
       expect(cy.text.length).toBe(2 * half)
       expect(cy.errors).toMatchObject([tooLarge])
       expect(keeper.disk.textOf('notes')).toHaveLength(half)
-      // A page of 0.6.0 that asks Ann first cannot tell the keeper what it has.
-      expect(metricsOf(tab).bytesReceived).toBeLessThan((release !== 'today' && before < 200 ? 3.5 : 2.5) * half)
+      expect(metricsOf(tab).bytesReceived).toBeLessThan(2.5 * half)
     },
   )
 
   it('gives a stored document to a page while too many others are open', async () => {
-    const { story, keeper, ann } = await nearlyFull('open', Provider, 1_000)
+    const { story, keeper, ann } = await nearlyFull('open', 1_000)
     ann.provider.disconnect()
     await story.pass(500)
     keeper.limits.documents = 1
     await textWhenSynced(story, new Editor(ann.tab, { name: 'other' }))
-    expect(await read(story, { Provider })).toMatchObject({ length: 1_000, errors: [{ limit: 'documents' }] })
+    expect(await read(story)).toMatchObject({ length: 1_000, errors: [{ limit: 'documents' }] })
     keeper.limits.documents = 2
     await restart(story, keeper)
-    expect(await read(story, { Provider })).toEqual({ length: 1_000, errors: [] })
+    expect(await read(story)).toEqual({ length: 1_000, errors: [] })
   })
 })
 
 it('tells of an edit that no message can hold', async () => {
-  const { story, keeper, ann } = await nearlyFull('huge', ComityProvider, 1_000)
+  const { story, keeper, ann } = await nearlyFull('huge', 1_000)
   ann.doc.getMap('files').set('film', new Uint8Array(33 * 2 ** 20))
   await story.pass(3_000)
   ann.provider.disconnect()
@@ -133,7 +117,7 @@ it('tells of an edit that no message can hold', async () => {
 })
 
 it.each(['documents', 'documentBytes', 'bytes'])('a document that the limit %s kept out is not new', async (limit) => {
-  const { story, keeper, ann } = await nearlyFull(limit, ComityProvider, 1_000)
+  const { story, keeper, ann } = await nearlyFull(limit, 1_000)
   if (limit === 'documents') keeper.limits.documents = 1
   if (limit === 'bytes') keeper.reachedLimit = { limit, value: 1 }
   const second = new Editor(ann.tab, { name: 'second' })
@@ -146,7 +130,7 @@ it.each(['documents', 'documentBytes', 'bytes'])('a document that the limit %s k
 })
 
 it('tells of a deletion that a full disk did not take, and records that once the disk has space', async () => {
-  const { story, keeper, ann } = await nearlyFull('deletion', ComityProvider, 1_000)
+  const { story, keeper, ann } = await nearlyFull('deletion', 1_000)
   const stale = { length: 1_000, errors: [{ reason: 'quota' }] }
   keeper.disk.isFull = true
   ann.text.delete(10, 10)
@@ -163,7 +147,7 @@ it('tells of a deletion that a full disk did not take, and records that once the
 })
 
 it('tells of edits that another page made while the document was refused', async () => {
-  const { story, keeper, ann, overfill } = await nearlyFull('later', ComityProvider, 1_000)
+  const { story, keeper, ann, overfill } = await nearlyFull('later', 1_000)
   const ben = new Editor(await newcomer(story))
   await overfill()
   await story.until(() => ben.errors.length > 0 && ben.provider.synced)
@@ -197,7 +181,7 @@ it('does not fetch an unchanged document again, until another one makes space fo
 })
 
 it('an export warns of the missing edits, and its import gives them up', async () => {
-  const { story, ann, overfill } = await nearlyFull('given up', ComityProvider, 1_000)
+  const { story, ann, overfill } = await nearlyFull('given up', 1_000)
   await overfill()
   ann.provider.disconnect()
   const tab = await newcomer(story)
@@ -213,7 +197,7 @@ it.runIf(isThorough)(
   { timeout: 120_000 },
   async () => {
     const bytes = 17 * 2 ** 20
-    const { story, overfill } = await nearlyFull('two parts', ComityProvider, bytes)
+    const { story, overfill } = await nearlyFull('two parts', bytes)
     await overfill()
     const cy = new Editor(await newcomer(story))
     await story.pass(40_000)
@@ -222,13 +206,3 @@ it.runIf(isThorough)(
     expect(metricsOf(cy.tab).bytesReceived).toBeLessThan(2.1 * bytes)
   },
 )
-
-it.runIf(hasRelease)('a page hears the refusal of a keeper of 0.6.0, which stores the trimmed document', async () => {
-  const { story, keeper, ann, overfill } = await nearlyFull('old keeper', ComityProvider, 1_000)
-  keeper.Documents = (await released('kept-documents.js')).KeptDocuments
-  await restart(story, keeper)
-  await overfill()
-  expect(await read(story)).toMatchObject({ length: 2_000, errors: [tooLarge] })
-  ann.text.delete(1, 1_999)
-  await story.until(() => keeper.disk.textOf('notes') === 'a', 30_000)
-})

@@ -1,15 +1,10 @@
 /** A keeper writes keystrokes together, and pages send fewer hashes while a person types. Neither may lose or delay text. */
-import { beforeAll, describe, expect, it, vi } from 'vitest'
-import { importRelease } from '../../bench/release.js'
-import { KeptDocuments } from '../../src/keeper/kept-documents.js'
-import { ComityProvider } from '../../src/yjs/index.js'
-import { isInHistory } from '../released/builds.js'
+import { describe, expect, it, vi } from 'vitest'
 import { isThorough } from '../thorough.js'
 import { Editor, Keeper, peerOf } from './editors.js'
 import { night, Office } from './office.js'
 import { Story } from './story.js'
 
-const today = { ComityProvider, KeptDocuments }
 /** The time between two keys, ms. A key has passed two simulated links by then. */
 const keyEvery = 200
 /** The keys before a fault: each instant of a tick and of the next write. */
@@ -26,11 +21,11 @@ async function type(story: Story, author: Editor, keys: number, ...readers: { to
   return author.text.toString()
 }
 
-async function meeting(seed: string, code = today) {
+async function meeting(seed: string) {
   const story = new Office(seed)
-  const keeper = new Keeper(story, story.keeper, code.KeptDocuments)
+  const keeper = new Keeper(story, story.keeper)
   const tabs = await story.gather(2)
-  const [ann, bob] = tabs.map((tab) => new Editor(tab, { Provider: code.ComityProvider })) as [Editor, Editor]
+  const [ann, bob] = tabs.map((tab) => new Editor(tab)) as [Editor, Editor]
   ann.text.insert(0, 'agenda '.repeat(100))
   await story.settle(ann.provider.flush())
   await story.pass(3_000)
@@ -59,8 +54,7 @@ const endings: Record<string, (meeting: Meeting) => Promise<unknown>> = {
     return story.pass(3_000 - 3 * keyEvery)
   },
   'a stop of the keeper': async ({ story, keeper }) => {
-    // A keeper of 0.7.0 has no pace.
-    keeper.documents.endPace?.()
+    keeper.documents.endPace()
     await story.pass(keyEvery / 2)
     await story.settle(keeper.documents.close(), keyEvery)
   },
@@ -71,37 +65,28 @@ const endings: Record<string, (meeting: Meeting) => Promise<unknown>> = {
   },
 }
 
-describe.each(isThorough && isInHistory('0.7.0') ? ['no peer', 'pages', 'a keeper'] : ['no peer'])(
-  'with %s of 0.7.0',
-  (old) => {
-    const code = { ...today }
-    beforeAll(async () => {
-      const file = old === 'pages' ? 'src/yjs/index.ts' : 'src/yjs/kept-documents.ts'
-      if (old !== 'no peer') Object.assign(code, await importRelease<object>('0.7.0', [file]))
-    }, 120_000)
+describe('while a person types', () => {
+  it.each(Object.entries(endings))('the disk has each key after %s', { timeout: 120_000 }, async (name, end) => {
+    for (const keys of instants) {
+      const room = await meeting(`${name} ${keys}`)
+      const text = await type(room.story, room.ann, keys, room.bob.text)
+      await end(room)
+      expect(room.stored(), `after ${keys} keys`).toBe(text)
+    }
+  })
 
-    it.each(Object.entries(endings))('the disk has each key after %s', { timeout: 120_000 }, async (name, end) => {
-      for (const keys of old === 'no peer' || isThorough ? instants : [3]) {
-        const room = await meeting(`${name} ${keys}`, code)
-        const text = await type(room.story, room.ann, keys, room.bob.text)
-        await end(room)
-        expect(room.stored(), `after ${keys} keys`).toBe(text)
-      }
-    })
-
-    it('the copy for guests, and a page behind the keeper, have each key before the next', async () => {
-      const { story, keeper, ann } = await meeting('behind', code)
-      const browser = story.sim.createBrowser()
-      for (const { id } of story.sim.browsers.slice(1, -1)) story.sim.ether.estrange(id, browser.id)
-      const eve = new Editor(story.sim.openTab(browser), { Provider: code.ComityProvider })
-      const held = await story.settle(keeper.documents.hold('notes'))
-      await story.until(() => eve.provider.synced)
-      await type(story, ann, 22, eve.text)
-      keeper.documents.endPace?.()
-      await type(story, ann, 40, eve.text, held?.doc.getText('text') ?? '')
-    })
-  },
-)
+  it('the copy for guests, and a page behind the keeper, have each key before the next', async () => {
+    const { story, keeper, ann } = await meeting('behind')
+    const browser = story.sim.createBrowser()
+    for (const { id } of story.sim.browsers.slice(1, -1)) story.sim.ether.estrange(id, browser.id)
+    const eve = new Editor(story.sim.openTab(browser))
+    const held = await story.settle(keeper.documents.hold('notes'))
+    await story.until(() => eve.provider.synced)
+    await type(story, ann, 22, eve.text)
+    keeper.documents.endPace()
+    await type(story, ann, 40, eve.text, held?.doc.getText('text') ?? '')
+  })
+})
 
 it('writes 20 s of typing in ten commits, each key within 3 s, and in few messages', async () => {
   const { story, keeper, ann, stored } = await meeting('commits')

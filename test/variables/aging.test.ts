@@ -1,13 +1,11 @@
 /** Rooms that thousands of pages have written in, also beside workers of earlier releases. */
-import { beforeAll, describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { meet } from '../../src/replica/meeting.js'
-import { emptyReplica, printOf, type Replica } from '../../src/replica/replica.js'
+import { emptyReplica, printOf } from '../../src/replica/replica.js'
 import { valuesOf, Writer } from '../../src/replica/test-replicas.js'
 import { MemoryVariables } from '../../src/storage/memory-variables.js'
 import { isInHistory } from '../released/builds.js'
-import { loadReleasedVariables, type ReleasedVariables } from '../released/variables.js'
-import { isThorough } from '../thorough.js'
-import { runVariables } from './run.js'
+import { loadReleasedVariables } from '../released/variables.js'
 import { Browser, copyOf, type Options, Page, Room, Tab } from './world.js'
 
 /** Stays open until its worker has answered the claim. */
@@ -134,32 +132,6 @@ describe('[V3] after 4,096 page loads', () => {
     for (let i = 0; i < 15; i++) for (const tab of [a, b]) await set(tab, tab === a ? 'y' : 'z', `${i}`, 15)
     expect([a, b].map(({ replica }) => valuesOf(replica, 'x').length)).toEqual([2, 2])
     expect(room.sentBytes).toBeLessThan(20_000)
-  })
-})
-
-describe.runIf(isInHistory('0.3.0'))('[V1] beside workers of 0.3.0', () => {
-  let released: ReleasedVariables
-  beforeAll(async () => {
-    released = await loadReleasedVariables('0.3.0')
-  })
-
-  const seeds = Array.from({ length: isThorough ? 50 : 2 }, (_, i) => i + 1)
-  it.each(seeds)('replicas become equal and lose nothing: seed %i', async (seed) => {
-    expect((await runVariables(seed, { released })).violation).toBeNull()
-  })
-
-  it('a room with thousands of authors comes to rest', async () => {
-    const [room, old, present] = await twoOf(await agedDisk(4_200, () => 'x'), { released })
-    await set(old, 'y', 'old')
-    await set(present, 'x', null)
-    room.connect(old, present)
-    await room.world.run(5_000)
-    const valuesIn = (replica: Replica) => [valuesOf(replica, 'x'), valuesOf(replica, 'y')]
-    for (const { replica } of [old, present]) expect(valuesIn(replica)).toEqual([[], ['old']])
-    expect(printOf(old.replica)).toBe(printOf(present.replica))
-    room.sent.clear()
-    await room.world.run(60_000)
-    expect([...room.sent.keys()]).toEqual(['print'])
   })
 })
 

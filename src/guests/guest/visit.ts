@@ -14,7 +14,7 @@ import type { Value } from '../../shared/value.js'
 import { backOffMs } from '../../signaling/client/dial-times.js'
 import { TicketError } from '../errors.js'
 import { nameMax, namesMax } from '../limits.js'
-import { type GuestMessage, isTicketRefusal, readMemberMessage, writeMessage } from '../messages.js'
+import { type GuestMessage, isOutdated, isTicketRefusal, readMemberMessage, writeMessage } from '../messages.js'
 import type { Crowd } from '../places/place.js'
 import { Ways } from '../places/ways.js'
 import { browserPlatform, type GuestPlatform, installed } from '../platform.js'
@@ -341,6 +341,7 @@ class Stay implements Visit {
   #receive(bytes: Uint8Array): void {
     const message = readMemberMessage(bytes)
     if (!message) this.#ended('protocol')
+    else if (isOutdated(message)) this.#ended('version')
     else if (message.type === 'candidate') this.#line?.link?.addCandidate(message.candidate)
     else if (message.type === 'status') this.#showQuorum(message.hasQuorum)
     else if (message.type === 'together') this.#group = { count: message.count, messages: [] }

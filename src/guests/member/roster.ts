@@ -11,7 +11,7 @@ import type { OnlineGuest } from './types.js'
 
 /** The least time between two lists of a member, ms. So a crowd that arrives costs a few messages. */
 const tellEvery = 100
-/** A member of 0.6.0 answers no question, but has sent its list after this long, ms. That covers a hidden page's slow timer. */
+/** A question waits this long for its answers, ms. That covers a hidden page's slow timer. */
 const listedWithin = 3_000
 /** The most ends that a member tells a newcomer. A page may have 4,096 messages under way. */
 const endsMax = 500
@@ -98,7 +98,7 @@ export class Roster {
         timer = clock.after(listedWithin, resolve)
         question.check()
       })
-      // A member of 0.7.0 goes on admitting guests after its answer.
+      // A member that has not answered in time counts with its last list.
       return [this.#own(), ...new Map([...this.#others, ...question.answered]).values()].flat()
     } finally {
       timer?.cancel()

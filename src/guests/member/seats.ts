@@ -2,7 +2,7 @@
 import type { Timer } from '../../shared/instant.js'
 import { guestsMax } from '../limits.js'
 import type { Link } from '../link.js'
-import { type Refusal, readGuestMessage, writeMessage } from '../messages.js'
+import { isOutdated, type Refusal, readGuestMessage, writeMessage } from '../messages.js'
 import type { Access } from './access.js'
 import type { MemberContext } from './context.js'
 import type { Applicant, DoorEvents } from './door.js'
@@ -176,6 +176,7 @@ export class Seats implements DoorEvents {
     // The timer of an expiry may be late.
     const verdict = applicant && this.#access.judge(applicant.ticket, applicant.browser)
     if (typeof verdict === 'string') this.review()
+    else if (message && isOutdated(message)) this.#cut(link, 'version')
     else if (!message || !seat || !this.#shares.receive(seat, message)) this.#cut(link, 'protocol')
   }
 

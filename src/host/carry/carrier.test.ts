@@ -45,7 +45,7 @@ class History {
   /** It keeps no entries. */
   readonly raft = { entryTerm: () => null, entriesAfter: () => [] }
 
-  static found(version = 4) {
+  static found(version = 8) {
     const history = new History()
     history.apply({ type: 'found', roomId: `room${++ids}`, tokenBase: 1, settings: defaultSettings })
     history.apply({ type: 'raise', version })

@@ -88,7 +88,7 @@ export type Item =
   | { readonly type: 'recover'; readonly forkId: string }
   /**
    * The answer to `recover`. `position` is null while the sender is in touch with a quorum. From the
-   * peer that has asked, null withdraws the question. Peers up to 0.8.0 ignore that.
+   * peer that has asked, null withdraws the question.
    */
   | {
       readonly type: 'position'

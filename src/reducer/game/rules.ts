@@ -49,8 +49,7 @@ export interface Rules<S, A> {
    *
    * Another text that begins with `secret` is a `TypeError`. Any other value is the app's own, and is ignored.
    */
-  // biome-ignore lint/suspicious/noExplicitAny: programs for 0.5.0 put any type here, and those for 0.6.0 read `'secret'`
-  readonly dice?: any
+  readonly dice?: unknown
   /**
    * Returns the state of this version for a frozen state of the version `from`. It has to be pure.
    * Default: the state stays as it is.

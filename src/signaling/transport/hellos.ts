@@ -14,7 +14,7 @@ export interface HelloView {
 
 /** The pauses after the hellos of a page that is alone or lacks a member, ms. A group that lacks none takes the last. */
 const quietPauses: readonly number[] = [15_000, 60_000, 240_000, 600_000]
-/** The first and the longest pause of an eager page, ms. Release 0.4.0 forgets a peer after three of the longest. */
+/** The first and the longest pause of an eager page, ms. */
 const eagerPause = 400
 const eagerPauseMax = 35_000
 /** The pause of a founder that has no echo yet, ms. The service may only be slow. */

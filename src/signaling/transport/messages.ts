@@ -33,7 +33,6 @@ const partFields = {
 }
 const partSchema = s.object(partFields)
 
-/** Release 0.4.0 neither writes nor reads the optional fields. */
 const messageSchema = s.object({
   comity: s.literal(1),
   from: idSchema,
@@ -59,7 +58,7 @@ const messageSchema = s.object({
     here: { to: idSchema },
     data: partFields,
   }),
-  /** Data for further receivers. A sender without this field expects a hello at least each 110 s. */
+  /** Data for further receivers. Release 0.15.0 expects the field in each message. */
   parts: s.optional(s.list(partSchema, partsMax)),
 })
 

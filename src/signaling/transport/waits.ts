@@ -4,7 +4,7 @@
 export interface Pace {
   /** The time that a message takes from one page to another, ms. */
   readonly delay: number
-  /** True if messages are repeated soon: the service loses some, they cost nothing, or a page of release 0.4.0 expects it. */
+  /** True if messages are repeated soon: the service loses some, or they cost nothing. */
   readonly isEager: boolean
 }
 

@@ -76,13 +76,13 @@ describe('a connection that does not come up', () => {
     for (const { failures } of [a, b]) expect(failures).toMatchObject([{ details: { reason: 'blocked' } }])
   })
 
-  it('names the missing ICE servers of a released page, which tells no fault', () => {
+  it('names the missing ICE servers of a page whose fault does not arrive', () => {
     const [a, b] = pair()
     b.is.deaf = true
     a.gather(open)
     b.gather(bare)
     vi.advanceTimersByTime(10_000)
-    const message = expect.stringContaining('0.2.0')
+    const message = expect.stringMatching(/its page .*iceServers/)
     expect(a.failures).toMatchObject([{ details: { reason: 'no-ice-servers' }, message }])
   })
 
