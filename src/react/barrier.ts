@@ -18,7 +18,8 @@ export interface Turn<V> extends BarrierView<undefined, V> {
 
 /**
  * Has a place at a barrier of the provider's room while the component is mounted, and takes it again after a sleep or a
- * merge. The barrier counts users, and has no time-out unless `options` give one.
+ * merge. The barrier counts users, and has no time-out unless `options` give one. In a room of `openRoom`, a value
+ * that `ready` has given outlasts the page.
  *
  * Throws `MissingProviderError`, and as `room.barrier` does.
  */

@@ -1,6 +1,7 @@
 // @vitest-environment jsdom
 import { createElement as h } from 'react'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { openRoom } from '../app/index.js'
 import { serveGuests } from '../guests/index.js'
 import { createSecret, editKey, type Room } from '../index.js'
 import { createNetwork, type TestNetwork, type TestPage } from '../testing/index.js'
@@ -128,6 +129,26 @@ it('`useBarrier` waits without a time-out, and takes its place again after a sle
   await mine.until({ error: expect.any(TypeError) })
   expect(Object.fromEntries((await ready(5)).values)).toEqual({ Ann: 3, Ben: 5 })
   await mine.until({ phase: 2, isDue: true, error: null })
+})
+
+it('a move by `useBarrier` outlasts its page in a room of `openRoom`', async () => {
+  const secret = await createSecret('game')
+  const pages = [network.page('ann'), network.page('ben')]
+  const hooks = []
+  for (const [i, one] of pages.entries()) {
+    const installation = one.install()
+    const room = await openRoom('game', { secret, user: `player ${i}`, bar: false })
+    installation.dispose()
+    const hook = mount(() => useBarrier<number>('vote', { parties: 2 }), room)
+    await hook.until({ isDue: true })
+    hooks.push(hook)
+  }
+  const [first, second] = hooks
+  void first?.now().ready(3)
+  await second?.until({ parties: expect.arrayContaining([expect.objectContaining({ state: 'arrived' })]) })
+  pages[0]?.close()
+  await network.advance(60_000)
+  expect([...((await second?.now().ready(5))?.values.values() ?? [])]).toEqual([3, 5])
 })
 
 it('guests get no optimistic view', async () => {
