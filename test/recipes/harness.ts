@@ -31,9 +31,8 @@ export const withoutMailbox = { defaults: '2027-02' } as const
 /** The name of the room that the samples share. The story ignores the name that a sample passes to `openRoom`. */
 export const guideRoom = 'stand-up'
 
-/** The four options, with which `openRoom` joins. */
+/** The three options, with which `openRoom` joins. */
 export const guideOptions = {
-  ...withoutMailbox,
   secret: await comity.createSecret(guideRoom),
   signaling: '/signal',
   mailbox: mailbox('/signal'),
