@@ -182,7 +182,9 @@ export class KeptDocuments {
       if (entry.open || !entry.refused) return
       const { refusal } = entry.refused
       await this.#widenGap(name, refusal, asker?.request.stateVector)
-      if (!shouldTry) entry.readers.refuse(refusal, asker?.from)
+      if (shouldTry) return
+      if (asker) entry.readers.refuse(refusal, asker.from)
+      else entry.readers.refuseNewcomers(refusal)
     })
   }
 

@@ -146,12 +146,14 @@ it('tells of a deletion that a full disk did not take, and records that once the
   expect(await read(story)).toEqual({ length: 990, errors: [] })
 })
 
-it('tells of edits that another page made while the document was refused', async () => {
+// When Ann closes the document, the keeper looks at it again. That must not answer Ben's flush before his edit is on record.
+it.each([0, 2, 4])('tells of an edit that another page made %i ms after the refused author had gone', async (ms) => {
   const { story, keeper, ann, overfill } = await nearlyFull('later', 1_000)
   const ben = new Editor(await newcomer(story))
   await overfill()
   await story.until(() => ben.errors.length > 0 && ben.provider.synced)
   ann.provider.disconnect()
+  await story.pass(ms)
   ben.text.insert(0, '!')
   await expect(story.settle(ben.provider.flush())).rejects.toMatchObject(tooLarge)
   ben.provider.disconnect()
