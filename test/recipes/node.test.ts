@@ -135,7 +135,7 @@ it('[U9] a document that the keeper refuses is logged, and is no uncaught error 
   const server = await createSignalingServer({ host: '127.0.0.1', port: 0, keep })
   onTestFinished(() => server.close())
   const signaling = server.url
-  const room = await createNodeRooms().join('minutes', { signaling, secret, webrtc: false })
+  const room = await createNodeRooms().join('minutes', { signaling, secret, webrtc: false, create: true })
   onTestFinished(() => room.leave())
   const logged: unknown[] = []
   const console = { error: (_name: string, error: unknown) => logged.push(error) }
