@@ -1,6 +1,8 @@
 /** What a served room costs its server while people join, rest, type and read, beside Hocuspocus with SQLite. */
+
 import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
+import { isBefore, oldestLive, type Release } from '../test/released/builds.js'
 import type { KeeperProcess } from './keeper-process.js'
 import type { Part } from './result.js'
 import { allClosed } from './serving.js'
@@ -33,11 +35,11 @@ interface Run {
   readonly costs: Partial<Record<Figure, number>>
 }
 
-/** Each state is watched for `seconds`. `folder` takes the servers' data, and `release` adds a server of that release. */
-export async function benchRoomCost(folder: string, seconds: number, release: string | null): Promise<Part> {
+/** Each state is watched for `seconds`. `folder` takes the servers' data, and `release` adds its server, if today's members can share its rooms. */
+export async function benchRoomCost(folder: string, seconds: number, release: Release | null): Promise<Part> {
   const data = (): string => mkdtempSync(join(folder, 'room-cost-'))
   const sides = [await hocuspocusSide(folder, data()), comitySide(data(), 'keepers'), comitySide(data())]
-  if (release) sides.push(comitySide(data(), 'all', release))
+  if (release && !isBefore(release, oldestLive)) sides.push(comitySide(data(), 'all', release))
   const runs: Run[] = []
   try {
     for (const side of sides) runs.push({ side, server: await side.start(), costs: {} })

@@ -12,8 +12,6 @@ import { Story } from './story.js'
 interface EditorOptions extends ProviderOptions {
   readonly name?: string
   readonly doc?: Y.Doc
-  /** The class of an earlier release. */
-  readonly Provider?: typeof ComityProvider
 }
 
 export const peerOf = (tab: SimTab) => Reflect.get(tab.page.room, Symbol.for('comity.peer'))
@@ -25,14 +23,11 @@ export class Editor {
   readonly provider: ComityProvider
   readonly errors: ComityError[] = []
 
-  constructor(
-    tab: SimTab,
-    { name = 'notes', doc = new Y.Doc(), Provider = ComityProvider, ...options }: EditorOptions = {},
-  ) {
+  constructor(tab: SimTab, { name = 'notes', doc = new Y.Doc(), ...options }: EditorOptions = {}) {
     this.tab = tab
     this.doc = doc
     this.text = doc.getText('text')
-    this.provider = new Provider(tab.page.room, name, doc, options)
+    this.provider = new ComityProvider(tab.page.room, name, doc, options)
     this.provider.on('error', (error) => this.errors.push(error))
     onTestFinished(() => doc.destroy())
   }
@@ -100,13 +95,10 @@ export class Keeper {
   readonly limits = { documents: 1_000, documentBytes: 30_000_000 }
   documents!: KeptDocuments
   yjs: typeof Y | null = Y
-  /** The class of an earlier release takes effect at a restart. */
-  Documents: typeof KeptDocuments
   reachedLimit: { limit: string; value: number } | null = null
 
-  constructor(story: Story, tab = story.sim.openTab(story.sim.createKeeper()), Documents = KeptDocuments) {
+  constructor(story: Story, tab = story.sim.openTab(story.sim.createKeeper())) {
     this.tab = tab
-    this.Documents = Documents
     this.#serve()
   }
 
@@ -118,7 +110,7 @@ export class Keeper {
   #serve(): void {
     const { channels, clock } = peerOf(this.tab).connection
     this.disk.after = (ms, run) => clock.after(ms, run)
-    this.documents = new this.Documents({
+    this.documents = new KeptDocuments({
       channels,
       clock,
       storage: this.disk,

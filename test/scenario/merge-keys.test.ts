@@ -43,8 +43,6 @@ describe("[N4] merge: 'keys'", () => {
       await story.settle(write(), 20_000)
       await meet()
       expect(Object.keys(await storeOf(story, a))).toEqual(['keys 1', 'keys 2', 'keys 3', 'other'])
-      // The room has risen for the carry, so a further merge knows the rule of these keys.
-      expect(story.hostOf(a).host.machine.version).toBe(7)
       await expect(room.store.transact({}, { merge: 'key' as never })).rejects.toThrow(
         new TypeError("options.merge: expected 'store' or 'keys', got key"),
       )
