@@ -38,7 +38,7 @@ async function afterTwoVisits() {
   async function enter(name: string, hasMailbox = true) {
     const options = { signaling: server.url, webrtc: false, partition: 'reopen', linger: 0 } as const
     const more = { directory: joinPath(folder, name), mailbox: hasMailbox ? mailbox(server.url) : undefined }
-    const room = await createNodeRooms().join('trip', { defaults: '2027-02', create: true, ...options, ...more })
+    const room = await createNodeRooms().join('trip', { defaults: '2027-02', ...options, ...more })
     endings.push(() => room.leave())
     const open = async (document: string) => {
       const provider = new ComityProvider(room, document, new Y.Doc())
