@@ -24,4 +24,8 @@ export const breaks: readonly DeliberateBreak[] = [
     upgrade: 'Delete the option `witness` of `mailbox`. Each mailbox has one.',
     types: ['mailbox(options).witness is gone'],
   },
+  {
+    upgrade: 'Add `synced` to an object of the type `ProviderEvents`, and `rights` to one of `GuestProviderEvents`.',
+    types: ['ProviderEvents.synced is required now', 'GuestProviderEvents.rights is required now'],
+  },
 ]
