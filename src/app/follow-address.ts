@@ -1,6 +1,7 @@
 /** Keeps the page's address and its room together while a router changes that address. The page wraps no method of `history`. */
+import { parseInvite } from './invite.js'
 import { isBare, isRoute, isTakenForRoute, lacksInvite, linkTo, secretInAnchor } from './links.js'
-import { cleanSecret, isSecretOf } from './rooms.js'
+import { isSecretOf } from './rooms.js'
 
 /** How long a changed address is left alone, ms. An app that leaves its room with its route does so meanwhile. */
 const pause = 200
@@ -87,7 +88,10 @@ export class AddressFollower {
       // The app has no such route. Unlike `replaceState`, this tells its router.
       else if (this.#secret && isTakenForRoute(present)) this.#location.replace(linkTo(this.#secret, this.#location))
     } else if (isBare(present))
-      void isSecretOf(this.#name, present).then((isLink) => isLink && this.#reloadAt(href), console.warn)
+      void isSecretOf(this.#name, parseInvite(present)?.secret ?? '').then(
+        (isLink) => isLink && this.#reloadAt(href),
+        console.warn,
+      )
     else if (this.#isPutBack) this.#write()
     else this.#reloadAt(href)
   }
@@ -98,7 +102,9 @@ export class AddressFollower {
 
   get #isElsewhere(): boolean {
     const linked = secretInAnchor(this.#anchor)
-    return this.#anchor === 'new' || (linked !== undefined && cleanSecret(linked) !== this.#secret)
+    if (linked === undefined) return this.#anchor === 'new'
+    const invite = parseInvite(linked)
+    return !invite || invite.isCut || invite.secret !== this.#secret
   }
 
   /** True for the anchor that the page has followed already, such as `#new`. A reload for it would never end. */

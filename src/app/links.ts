@@ -1,18 +1,16 @@
 /** The forms of an invite link. An anchor is what follows the `#`, which a browser sends to no server. */
+import { formatInvite, invitesIn, manyDigits } from './invite.js'
 import { inviteOf } from './passes.js'
 import { cleanSecret, isSecretOf } from './rooms.js'
-
-/** The most places of a pasted text that are checked for a secret. Each check derives keys, and a wrapped link has a few. */
-const placesMax = 500
 
 /** True for the anchor of a hash router. */
 export function isRoute(anchor: string): boolean {
   return /^!?\//.test(anchor)
 }
 
-/** True for a link of the starters up to 0.13.0, or an id of the app. 16 hex digits are more than `#face` or `#2027` has. */
+/** True for a link of the starters up to 0.13.0, or an id of the app. */
 export function isBare(anchor: string): boolean {
-  return /^[\da-f]{16}/i.test(anchor)
+  return new RegExp(`^${manyDigits}`, 'i').test(anchor)
 }
 
 /** Vue's hash router takes `#invite=…` for a path, and writes `#/invite=…`. */
@@ -22,10 +20,11 @@ export function isTakenForRoute(anchor: string): boolean {
 
 /**
  * The secret in an anchor, whole or not. Undefined if there is none. A route may have an `invite` of the app's own, so
- * behind other text it takes 16 hex digits.
+ * behind other text it takes many digits.
  */
 export function secretInAnchor(anchor: string): string | undefined {
-  const found = /^\/?invite(?:=|%3D)(.*)/i.exec(anchor) ?? /(?:\W|%\w\w)invite(?:=|%3D)([\da-f]{16}.*)/i.exec(anchor)
+  const behindText = new RegExp(`(?:\\W|%\\w\\w)invite(?:=|%3D)(${manyDigits}.*)`, 'is')
+  const found = /^\/?invite(?:=|%3D)(.*)/is.exec(anchor) ?? behindText.exec(anchor)
   return found?.[1] ?? (isBare(anchor) ? anchor : undefined)
 }
 
@@ -38,7 +37,8 @@ export function lacksInvite(anchor: string): boolean {
 export function linkTo(secret: string, { hash, href }: Pick<URL, 'hash' | 'href'> = location): string {
   const [anchor, invite] = [hash.slice(1), inviteOf(secret)]
   if (!isRoute(anchor)) return new URL(`#invite=${invite}`, href).href
-  const route = isTakenForRoute(anchor) ? '/' : anchor.replace(/([/?&#]|%\w\w)invite(=|%3D)[\da-f]{16}[^&#]*/gi, '')
+  const present = new RegExp(`([/?&#]|%\\w\\w)invite(=|%3D)${manyDigits}[^&#]*`, 'gi')
+  const route = isTakenForRoute(anchor) ? '/' : anchor.replace(present, '')
   const [, path, query, inner] = /^([^?&#]*)[?&]?([^#]*)(.*)/.exec(route) ?? []
   return new URL(`#${path}?${query && `${query}&`}invite=${invite}${inner}`, href).href
 }
@@ -58,21 +58,12 @@ export function loadDecoded(isLink: (anchor: string) => boolean): boolean {
   return true
 }
 
-/** That secret with the pass that follows it in the text. Undefined if there is none. */
-export function inviteIn(text: string, secret: string): string | undefined {
-  return new RegExp(`${secret}-[\\da-f]{32}`, 'i').exec(text)?.[0]
-}
-
 /**
- * The first secret of that name in any text, with its pass if it has one. A message may have words around a link, wrap it in another link, or break
- * it into quoted lines. A secret has a checksum, so each row of 40 hex digits can be tried.
+ * The first whole invite of that name in any text. A message may have words around a link, wrap it in another link, or
+ * break it into quoted lines.
  */
 export async function secretInText(name: string, text: string): Promise<string | undefined> {
-  let places = 0
-  const plain = text.replace(/%2D/gi, '-').replace(/%(20|0[AD])|[^\da-z-]/gi, '')
-  for (const [, digits = ''] of plain.replaceAll('-', '').matchAll(/(?=([\da-f]{40}))/gi)) {
-    if (await isSecretOf(name, digits)) return (inviteIn(plain, digits) ?? digits).toLowerCase()
-    if (++places === placesMax) break
-  }
+  for (const invite of invitesIn(text))
+    if (!invite.isCut && (await isSecretOf(name, invite.secret))) return formatInvite(invite)
   return undefined
 }
