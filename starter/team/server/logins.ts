@@ -9,6 +9,7 @@ import { rateLimit } from 'express-rate-limit'
 import { appointFirstUser, database, hasUsers, invitedTo, reserveInvitation } from './records.ts'
 import { Refusal } from './refusals.ts'
 import { key, origin } from './settings.ts'
+import { isSetupCode } from './setup.ts'
 import type { User } from './shapes.ts'
 import { takeTurns } from './turns.ts'
 
@@ -51,14 +52,16 @@ const limitFailures = rateLimit({
 export const loginRoutes: Router = Router()
   // Reading the body here bounds its size.
   .use(express.json({ type: () => true }))
+  .get('/setup', (_request, response) => response.json({ isNeeded: !hasUsers() }))
   .get('/get-session', answer)
   .post('/sign-out', answer)
   .post(['/sign-in/email', '/change-password'], limitFailures, answer)
   .post('/sign-up/email', limitFailures, (request, response) =>
     // Two requests at once would both find the invitation unused.
     inTurn(async () => {
-      const { name, invitation } = request.body ?? {}
-      // Delete this line to let any visitor make an account.
+      const { name, invitation, setupCode } = request.body ?? {}
+      if (!hasUsers() && !isSetupCode(setupCode)) throw new Refusal('bad-setup-code')
+      // Delete this line to let any visitor make a later account.
       if (hasUsers() && !invitedTo(String(invitation), null)) throw new Refusal('no-invitation')
       if (typeof name !== 'string' || !name.trim() || name.length > 60) throw new Refusal('bad-name')
       await answer(request, response)

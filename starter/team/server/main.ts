@@ -4,10 +4,11 @@ import { fileURLToPath } from 'node:url'
 import express from 'express'
 import serveCompressed from 'express-static-gzip'
 import { createApi } from './api.ts'
-import { database } from './records.ts'
+import { database, hasUsers } from './records.ts'
 import { answerRefusal } from './refusals.ts'
 import { openRooms } from './rooms.ts'
 import { dataFolder, host, isDevelopment, origin, port, proxies } from './settings.ts'
+import { setupCode } from './setup.ts'
 
 /** A page loads nothing from other sites. Comity's worker needs `blob:`, and CodeMirror needs inline styles. */
 const policy =
@@ -35,7 +36,10 @@ if (isDevelopment) {
   app.use(serveCompressed(pages, { ...options, serveStatic: { etag: false, lastModified: false } }))
 }
 app.use(answerRefusal)
-http.listen(port, host, () => console.log(`Open ${origin}\nThe data is in ${dataFolder}`))
+http.listen(port, host, () => {
+  const setup = hasUsers() ? '' : `\nCreate the first account with the setup code ${setupCode}`
+  console.log(`Open ${origin}\nThe data is in ${dataFolder}${setup}`)
+})
 
 await new Promise((resolve) => process.on('SIGINT', resolve).on('SIGTERM', resolve))
 await rooms.close()

@@ -12,6 +12,7 @@ const refusals = {
   'not-owner': [403, 'Only the owner of this document can do that.'],
   'not-admin': [403, 'Only the administrator can do that.'],
   'no-invitation': [403, 'Ask a colleague for a new invitation link. Each works once, within a week.'],
+  'bad-setup-code': [403, 'The first account needs the setup code that the server has printed at its start.'],
   'other-origin': [403, "This page is not at the server's ORIGIN."],
   'ended-pass': [403, 'This link has ended.'],
   'not-found': [404, 'This does not exist.'],

@@ -1,16 +1,24 @@
-import { type FormEvent, type ReactNode, useState } from 'react'
+import { type FormEvent, type ReactNode, useEffect, useState } from 'react'
 import { finishLogout, refreshAccount } from './account.ts'
 import { Button, useAction } from './action.tsx'
 import { api } from './api.ts'
 import { unsavedCopies } from './copies.ts'
 import { idsWith, readNote, useNotes } from './notes.ts'
 
-/** Logs in, or makes an account. Each account but the server's first needs the code of an invitation. */
+/** Logs in, or makes an account. The server's first account needs its setup code, and each later one an invitation. */
 export function Login({ invitation }: { invitation: string }): ReactNode {
-  const [isNew, setNew] = useState(invitation !== '')
+  const [wantsAccount, setWantsAccount] = useState(invitation !== '')
+  const [isFirst, setFirst] = useState(false)
+  const isNew = isFirst || wantsAccount
   const { run, isBusy, alert } = useAction()
   const isLeaving = useNotes(() => readNote('logout'))
   const isErasing = useNotes(() => idsWith('erase').length > 0)
+
+  // The answer may have changed when a request ends. Offline, the form stays as it is.
+  useEffect(() => {
+    if (isBusy) return
+    api<{ isNeeded: boolean }>('GET', '/auth/setup').then(({ isNeeded }) => setFirst(isNeeded), console.warn)
+  }, [isBusy])
 
   function submit(event: FormEvent<HTMLFormElement>): void {
     event.preventDefault()
@@ -28,9 +36,21 @@ export function Login({ invitation }: { invitation: string }): ReactNode {
   return (
     <form className="card narrow" onSubmit={submit}>
       <h1>Documents</h1>
-      <p className="muted">
-        {invitation ? 'A colleague has invited you to a document.' : 'Write together, also offline.'}
-      </p>
+      {isFirst ? (
+        <>
+          <p className="muted">
+            Create the first account, which administers this app. The server has printed the setup code at its start.
+          </p>
+          <label>
+            Setup code
+            <input name="setupCode" autoComplete="off" autoCapitalize="none" spellCheck={false} required />
+          </label>
+        </>
+      ) : (
+        <p className="muted">
+          {invitation ? 'A colleague has invited you to a document.' : 'Write together, also offline.'}
+        </p>
+      )}
       {isNew && (
         <label>
           Name
@@ -55,7 +75,9 @@ export function Login({ invitation }: { invitation: string }): ReactNode {
       {isLeaving && <p role="status">Your session ends as soon as this page reaches the server.</p>}
       {isErasing && <p className="muted">Deleting your documents here… If this stays, clear this site's data.</p>}
       <Button label={isNew ? 'Create account' : 'Log in'} type="submit" className="primary" disabled={isBusy} />
-      <Button label={isNew ? 'I have an account' : 'I am new here'} onClick={() => setNew(!isNew)} />
+      {!isFirst && (
+        <Button label={isNew ? 'I have an account' : 'I am new here'} onClick={() => setWantsAccount(!isNew)} />
+      )}
     </form>
   )
 }

@@ -12,7 +12,7 @@ import { testChromium } from '../../chromium.js'
 import { expect } from '../desk.js'
 import { plainEnvironment } from '../project.js'
 import { listConnections } from './links.js'
-import { answerDialog } from './people.js'
+import { answerDialog, setupCodeIn, setupCodes } from './people.js'
 
 export interface Office {
   readonly app: string
@@ -48,6 +48,7 @@ export async function inOffice(app: string, work: (office: Office) => Promise<vo
     for (const stream of [server.stdout, server.stderr]) stream?.on('data', (chunk) => (log += chunk))
     await expect.poll(() => server === null || log.includes(`Open ${url}`)).toBe(true)
     if (server === null) throw new Error(`the server has ended:\n${log}`)
+    setupCodes.set(url, setupCodeIn(log))
   }
   const stop: Office['stop'] = async (signal) => {
     if (!server?.pid) return

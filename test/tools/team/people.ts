@@ -41,10 +41,18 @@ export async function logIn(page: Page, name: string, given: string = password):
   await press(page, 'Log in')
 }
 
+/** The codes that servers without an account have printed, by their origins. */
+export const setupCodes = new Map<string, string | undefined>()
+export const setupCodeIn = (log: string): string | undefined => /setup code (\S+)/.exec(log)?.[1]
+
 /** Makes an account. On the page of an invitation, it also joins that document. */
 export async function signUp(page: Page, name: string, email = `${name}@example.org`): Promise<void> {
   const isInvited = page.url().includes('#join/')
-  if (!isInvited) await press(page, 'I am new here')
+  const { origin } = new URL(page.url())
+  const code = setupCodes.get(origin)
+  setupCodes.delete(origin)
+  if (code) await field(page, 'Setup code').fill(code)
+  else if (!isInvited) await press(page, 'I am new here')
   await field(page, 'Name').fill(name)
   await field(page, 'Email').fill(email)
   await field(page, 'Password').fill(password)

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path'
 import { type APIRequestContext, type APIResponse, request } from '@playwright/test'
 import { expect } from '../desk.js'
 import type { Office } from './office.js'
-import { password } from './people.js'
+import { password, setupCodeIn } from './people.js'
 import { describePicture, expectPictureAlone, phonePhoto, screenRecording } from './photo.js'
 
 type Caller = APIRequestContext & { id: string }
@@ -41,7 +41,11 @@ export async function checkRoutes(office: Office): Promise<void> {
   const caller = async (): Promise<Caller> => Object.assign(await request.newContext(options), { id: '' })
   const [ann, bob, cy, visitor] = [await caller(), await caller(), await caller(), await caller()]
   try {
-    ann.id = (await granted(signUp(ann, 'ann'))).user.id
+    await refused(signUp(visitor, 'eve'), 403, 'bad-setup-code')
+    await refused(signUp(visitor, 'eve', '', { setupCode: '0000-0000-0000-0000' }), 403, 'bad-setup-code')
+    const setupCode = ` ${setupCodeIn(office.log())?.toUpperCase()} `
+    ann.id = (await granted(signUp(ann, 'ann', '', { setupCode }))).user.id
+    await refused(signUp(visitor, 'eve', '', { setupCode }), 403, 'no-invitation')
     const first = await create(ann)
     bob.id = (await granted(signUp(bob, 'bob', await invite(ann, first)))).user.id
     const path = await create(bob)
