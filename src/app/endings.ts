@@ -16,7 +16,7 @@ export interface RemoveOptions {
 
 /**
  * Makes the room's present link stop working for everyone, and resolves with the new one. The room stays as it is. Each
- * other member is told, and needs the new link. The server needs the option `revocable`.
+ * other member is told, and needs the new link. All guests' tickets end too.
  *
  * Rejects with `MailboxError` if the server has no passes or does not answer. It may have made the change all the same,
  * and the page then goes on with the new link by itself. Rejects with `RemovedError` if another member was first, with

@@ -9,7 +9,7 @@ import type { Authorize, IceServer } from '../signaling/public.js'
 import { IceOffer } from '../signaling/server/ice.js'
 import { completeLimits, type SignalingLimits } from '../signaling/server/limits.js'
 import { allowOrigins } from '../signaling/server/origins.js'
-import { checkRevocable } from '../signaling/server/revocable.js'
+import { isRevocable } from '../signaling/server/revocable.js'
 
 export interface ServerObjectOptions {
   /** The origins whose pages may connect, beside the Worker's own, as in `https://ada.github.io`. Default: none. */
@@ -21,7 +21,10 @@ export interface ServerObjectOptions {
   limits?: Partial<SignalingLimits>
   /** Two defaults differ from Node's: `bytes` is 900 MB, and `transferBytes` is 20 MiB. */
   mailbox?: { limits?: MailboxLimits }
-  /** True lets each member of a private room replace its link, or delete it for everyone. Excludes `authorize`. Default: false. */
+  /**
+   * Whether each member of a private room can replace its link, or delete it for everyone. Stored passes count either way.
+   * Default: true without `authorize`, which excludes it.
+   */
   revocable?: boolean
 }
 
@@ -50,7 +53,6 @@ export function readOptions(options: ServerObjectOptions): Settings {
   if (!Array.isArray(origins)) throw new TypeError(`origins: expected an array, got ${typeof origins}`)
   if (authorize !== undefined && typeof authorize !== 'function')
     throw new TypeError(`authorize: expected a function, got ${typeof authorize}`)
-  checkRevocable(options, true)
   const limits = completeLimits(options.limits)
   return {
     allowsOrigin: allowOrigins(origins),
@@ -58,7 +60,7 @@ export function readOptions(options: ServerObjectOptions): Settings {
     ice: new IceOffer(iceServers, undefined, limits.turnCredentialMs),
     limits,
     mailboxLimits: completeMailboxLimits(mailbox.limits, mailboxDefaults),
-    revocable: options.revocable === true,
+    revocable: isRevocable(options, true),
   }
 }
 

@@ -1,5 +1,6 @@
 /** The Worker in front of the app's one Durable Object. */
 import { answerOf } from '../signaling/mailbox/handler.js'
+import { mayHavePass, unknownNameMessage } from '../signaling/mailbox/passes.js'
 import { isMailboxUrl } from '../signaling/mailbox-protocol.js'
 import { roomLengthMax } from '../signaling/protocol.js'
 import type { Fetcher } from './platform.js'
@@ -39,12 +40,14 @@ export const worker: { fetch(request: Request, env: WorkerEnv): Promise<Response
 
 /**
  * Deletes the copies of a room. `address` is the `roomAddress` of a private room, or the name of an open one. A member
- * that `authorize` still lets in may send a new copy. Rejects with TypeError for a bad address, and with the storage's error.
+ * that `authorize` still lets in may send a new copy. Rejects with TypeError for a bad address or a name without copies,
+ * and with the storage's error.
  */
 export async function deleteMailbox(env: WorkerEnv, address: string): Promise<void> {
   if (typeof address !== 'string' || address === '' || address.length > roomLengthMax)
     throw new TypeError('address: expected the name of an open room, or the roomAddress of a private one')
-  await objectOf(env).fetch(new Request(deletionUrl, { method: 'POST', body: JSON.stringify(address) }))
+  const { ok } = await objectOf(env).fetch(new Request(deletionUrl, { method: 'POST', body: JSON.stringify(address) }))
+  if (!ok && !mayHavePass(address)) throw new TypeError(unknownNameMessage)
 }
 
 /** Whether the request asks for a WebSocket. */

@@ -10,6 +10,11 @@ import { folderName, prepareMailbox } from '../signaling/mailbox/project-folder.
 
 const remedy = 'This server has no mailboxes: name a folder by --mailbox or COMITY_MAILBOX'
 
+export function defaultMailboxOf(stateFile: string | undefined): string {
+  // The state files of several servers may share a folder.
+  return stateFile ? `${stateFile.replace(/\.json$/, '')}.mailbox` : join(folderName, 'serve')
+}
+
 /**
  * Makes the directory beside the state file that the user has named, or else in the working folder. Undefined after a
  * warning if it cannot be made, or if another server is using it. Never rejects.
@@ -19,8 +24,7 @@ export async function prepareDefaultMailbox(
   port: number,
   warn: (line: string) => void,
 ): Promise<string | undefined> {
-  // The state files of several servers may share a folder.
-  const directory = stateFile ? `${stateFile.replace(/\.json$/, '')}.mailbox` : join(folderName, 'serve')
+  const directory = defaultMailboxOf(stateFile)
   try {
     if (!stateFile) await prepareMailbox('.', 'serve')
     await mkdir(directory, { recursive: true, mode: 0o700 })

@@ -1,9 +1,10 @@
 /** The options of `comity signal` and `comity serve` for mailboxes. */
 import { resolve } from 'node:path'
+import { hasPasses } from '../signaling/mailbox/directory.js'
 import { defaultMailboxLimits } from '../signaling/mailbox/limits.js'
-import { revocableConflicts } from '../signaling/server/revocable.js'
+import { passDirectory, revocableConflicts, type WithPassDirectory } from '../signaling/server/revocable.js'
 import type { SignalingServerOptions } from '../signaling/server/server.js'
-import { prepareDefaultMailbox } from './default-mailbox.js'
+import { defaultMailboxOf, prepareDefaultMailbox } from './default-mailbox.js'
 import { type readFlags, UsageError } from './mistake.js'
 
 export const mailboxFlags = {
@@ -11,13 +12,15 @@ export const mailboxFlags = {
   'no-mailbox': { type: 'boolean' },
   'mailbox-limit': { type: 'string', multiple: true },
   revocable: { type: 'boolean' },
+  'no-revocable': { type: 'boolean' },
 } as const
 
 export const mailboxHelp = `  --mailbox DIRECTORY  stores a sealed copy of each room there    COMITY_MAILBOX, default .mailbox/serve,
                                                                   or A.mailbox beside --state A.json
   --no-mailbox         stores no copies, as with --redis          an empty COMITY_MAILBOX
-  --revocable          lets each member of a private room replace its link,
-                       or delete it for everyone.                 COMITY_REVOCABLE=1
+  --no-revocable       lets no member replace a room's link or    COMITY_REVOCABLE=0
+                       delete the room. Replaced links stay dead
+  --revocable          starts only if members can do both         COMITY_REVOCABLE=1
   --mailbox-limit NAME=NUMBER
                        repeatable; names and defaults:
 ${Object.entries(defaultMailboxLimits)
@@ -33,7 +36,7 @@ export async function readMailbox(
   { COMITY_MAILBOX }: NodeJS.ProcessEnv,
   { stateFile, port, redis }: SignalingServerOptions & { port: number },
   warn: (line: string) => void,
-): Promise<Pick<SignalingServerOptions, 'mailbox'>> {
+): Promise<Pick<SignalingServerOptions, 'mailbox'> & WithPassDirectory> {
   const { mailbox: named = COMITY_MAILBOX, 'mailbox-limit': texts = [], 'no-mailbox': isOff } = given
   if (given.mailbox === '') throw new UsageError('--mailbox: expected a directory. --no-mailbox turns mailboxes off')
   if (isOff && given.mailbox) throw new UsageError('--no-mailbox: expected no --mailbox')
@@ -41,10 +44,14 @@ export async function readMailbox(
   // With Redis, each process would have other copies.
   if (isOff || named === '' || (redis && named === undefined)) {
     if (texts.length > 0) throw new UsageError('--mailbox-limit: expected a server with mailboxes')
-    return {}
+    return passesIn(named || defaultMailboxOf(stateFile))
   }
   const directory = named ?? (await prepareDefaultMailbox(stateFile, port, warn))
-  return directory === undefined ? {} : { mailbox: { directory, limits } }
+  return directory === undefined ? passesIn(defaultMailboxOf(stateFile)) : { mailbox: { directory, limits } }
+}
+
+async function passesIn(directory: string): Promise<WithPassDirectory> {
+  return (await hasPasses(directory)) ? { [passDirectory]: directory } : {}
 }
 
 /** The line about mailboxes that a server prints when it has started. */
@@ -53,14 +60,16 @@ export function describeMailbox({ mailbox, redis }: SignalingServerOptions): str
   return `Mailboxes are off${redis ? ', since the processes of one Redis share no folder' : ''}`
 }
 
-/** The server's option `revocable`, if the flag or the environment asks for it. `options` are its others. Throws `UsageError`. */
+/** The server's option `revocable`, if a flag or the environment gives it. `options` are its others. Throws `UsageError`. */
 export function readRevocable(
-  given: { readonly revocable?: boolean | undefined; readonly keep?: string | undefined },
+  given: ReturnType<typeof readFlags<typeof mailboxFlags>> & { readonly keep?: string | undefined },
   { COMITY_REVOCABLE = '' }: NodeJS.ProcessEnv,
   { mailbox, authorize, redis }: SignalingServerOptions,
 ): Pick<SignalingServerOptions, 'revocable'> {
+  if (given.revocable && given['no-revocable']) throw new UsageError('--no-revocable: expected no --revocable')
   if (!given.revocable) {
-    if (/^(0|false|)$/i.test(COMITY_REVOCABLE)) return {}
+    if (given['no-revocable'] || /^(0|false)$/i.test(COMITY_REVOCABLE)) return { revocable: false }
+    if (COMITY_REVOCABLE === '') return {}
     if (!/^(1|true)$/i.test(COMITY_REVOCABLE))
       throw new UsageError(`COMITY_REVOCABLE: expected 1 or 0, got ${JSON.stringify(COMITY_REVOCABLE)}`)
   }

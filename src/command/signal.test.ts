@@ -1,8 +1,10 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { httpStorage } from '../mailbox/storage/http.js'
 import { askForPass } from '../mailbox/storage/pass.js'
-import { Bench, within } from '../signaling/test-kit.js'
+import { box, changePass, privateRoom } from '../signaling/mailbox/test-mailbox.js'
+import { Bench, enterMessage, within } from '../signaling/test-kit.js'
 import { buildProgram, type Program, warningsIn } from './test-program.js'
 
 const bench = new Bench()
@@ -39,7 +41,10 @@ describe('comity signal', () => {
   )
 
   it.each<[Record<string, string>, string[], string]>([
+    [{}, [], 'none'],
     [{}, ['--revocable'], 'none'],
+    [{}, ['--no-revocable'], 'unsupported'],
+    [{ COMITY_TOKEN_KEY: 'k'.repeat(32) }, [], 'unsupported'],
     [{ COMITY_REVOCABLE: '"1"\r' }, [], 'none'],
     [{ COMITY_REVOCABLE: '0' }, [], 'unsupported'],
   ])('with %j and %j, the state of a pass is %s', async (environment, args, state) => {
@@ -51,7 +56,30 @@ describe('comity signal', () => {
     expect(await askForPass({ url: cli.output.stdout.trim(), room: '1'.repeat(32), token: '' })).toBe(state)
   })
 
+  it('[X5] a replaced link stays dead after a restart with --no-mailbox', async () => {
+    const [room, pass] = [privateRoom('1'), 'a'.repeat(32)]
+    const environment = { PORT: '0', HOST: '127.0.0.1', STATE_FILE: join(program.folder, 'replaced.json') }
+    const before = run(environment)
+    await before.firstLine()
+    expect(await changePass(before.output.stdout.trim(), room, '', pass)).toBe('fits')
+    before.child.kill()
+    await before.exited()
+
+    const cli = run(environment, ['--no-mailbox'])
+    await cli.firstLine()
+    const url = cli.output.stdout.trim()
+    const removed = await bench.raw(url)
+    removed.send(enterMessage(room, 'removed'))
+    expect(await askForPass({ url, room, token: '' })).toBe('replaced')
+    expect(await removed.take('error')).toMatchObject({ code: 'unauthorized' })
+    await bench.entered(url, room, 'member', { token: pass })
+    const boxes = httpStorage({ url, address: room, token: () => pass })
+    await expect(boxes.list(box)).rejects.toMatchObject({ reason: 'no-mailbox' })
+    expect(await changePass(url, room, pass, null)).toBe('unsupported')
+  })
+
   it.each<[string, Record<string, string>, string[]]>([
+    ['--no-revocable: expected no --revocable', {}, ['--revocable', '--no-revocable']],
     ['--revocable: expected a server with mailboxes', {}, ['--revocable', '--no-mailbox']],
     ['--revocable: expected no --keep', {}, ['--revocable', '--keep', 'unused']],
     ['--revocable: expected no --token-key-file', { COMITY_TOKEN_KEY: 'k'.repeat(32) }, ['--revocable']],

@@ -54,9 +54,9 @@ describe('the printed command', () => {
     ['serve', page, {}],
     ['signal', page, { base: '/app/' }],
     ['signal', { 'a.js': 'export default 1' }, {}],
-  ])('of %s ends with --revocable if the plugin has that option', async (command, files, more) => {
-    const { printed } = await buildApp(files, more, { revocable: true })
-    expect(printed()).toMatch(new RegExp(` comity ${command} .*--revocable\n`))
+  ])('of %s ends with --no-revocable if the plugin has revocable: false', async (command, files, more) => {
+    const { printed } = await buildApp(files, more, { revocable: false })
+    expect(printed()).toMatch(new RegExp(` comity ${command} .*--no-revocable\n`))
   })
 
   it('is left out with printCommand: false', async () => {

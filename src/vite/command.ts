@@ -51,7 +51,7 @@ function describe(folder: string, { base }: ResolvedConfig, revocable: boolean):
 }
 
 function passFlag(revocable: boolean): string {
-  return revocable ? ' --revocable' : ''
+  return revocable ? '' : ' --no-revocable'
 }
 
 /** A path as one argument of the shell that has started the build. */

@@ -19,8 +19,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type ClientOptions, WebSocket } from 'ws'
 import { keptCertificate } from '../command/serve/certificate.js'
 import { httpStorage } from '../mailbox/storage/http.js'
-import { askForPass } from '../mailbox/storage/pass.js'
-import { box, copyOf, newFolder, put, start } from '../signaling/mailbox/test-mailbox.js'
+import { box, changePass, copyOf, newFolder, privateRoom, put, start } from '../signaling/mailbox/test-mailbox.js'
 import { headLine, mailboxQuery } from '../signaling/mailbox-protocol.js'
 import { RawClient } from '../signaling/test-kit.js'
 import { type ComityPluginOptions, comity } from './index.js'
@@ -62,14 +61,13 @@ it('dev and preview answer /signal at once, each with its own mailboxes, whateve
 })
 
 it.each([
-  [{}, 'unsupported'],
-  [{ revocable: true }, 'fits'],
+  [{}, 'fits'],
+  [{ revocable: false }, 'unsupported'],
 ])('with the options %j, dev and preview answer a new pass with %s', async (options, state) => {
   const config = { ...configOf(newFolder(), {}), plugins: [comity(options)] }
   for (const server of [await (await createServer(config)).listen(), await preview(config)]) {
     onTestFinished(() => server.close())
-    const request = { url: `${originOf(server)}/signal`, room: '1'.repeat(32), token: '', next: 'a'.repeat(32) }
-    expect(await askForPass(request)).toBe(state)
+    expect(await changePass(`${originOf(server)}/signal`, privateRoom('1'), '', 'a'.repeat(32))).toBe(state)
   }
 })
 
@@ -231,7 +229,7 @@ describe('in middleware mode', () => {
 
   it('prints the command of a server, and its address for the page', async () => {
     expect(await warningsOf({})).toMatch(/npx --no comity signal .*--port 4444\b.*server: 'ws:\/\/127.0.0.1:4444'/s)
-    expect(await warningsOf({}, { revocable: true })).toContain('--port 4444 --revocable\n')
+    expect(await warningsOf({}, { revocable: false })).toContain('--port 4444 --no-revocable\n')
     expect(await warningsOf({}, { printCommand: false })).toBe('')
   })
 

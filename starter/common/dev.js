@@ -20,7 +20,7 @@ if (args.includes('--lan')) {
   await new Promise((resolve) => watcher.on('event', ({ code }) => code === 'BUNDLE_END' && resolve()))
   watcher.on('event', ({ code }) => code === 'BUNDLE_END' && console.log('Built again: reload the page.'))
   console.log('The address below opens the app. A second device joins a room by the QR code on the page.\n')
-  run('comity', ['serve', outDir, '--mailbox', '.mailbox/lan', '--revocable', ...args.filter((arg) => arg !== '--lan')])
+  run('comity', ['serve', outDir, '--mailbox', '.mailbox/lan', ...args.filter((arg) => arg !== '--lan')])
 } else {
   run('vite', args)
 }

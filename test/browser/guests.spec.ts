@@ -9,6 +9,7 @@ import { roomAddress, visit } from '../../src/node/index.js'
 import { startRelay } from '../../src/nostr/test-relay.js'
 import { newSecret } from '../../src/shared/secret.js'
 import { createSignalingServer, type SignalingServer } from '../../src/signaling/index.js'
+import { proofOf } from '../../src/signaling/secret-proof.js'
 import { launchFirefox } from './firefox.js'
 import { test as base, expect, Tab, until } from './kit.js'
 import type { Meeting } from './pages/guests.js'
@@ -102,15 +103,19 @@ test('[U1] a second browser follows each change without a worker or a server, un
   await expect(eve).toHaveTitle('Final')
 })
 
-test("[U5] a member with a replaced link serves guests, also after one of them has locked the guests' address", async ({
-  stage,
-}) => {
+test("[U5] a member with a replaced link serves guests, who cannot lock the guests' address", async ({ stage }) => {
   const directory = test.info().outputPath('mailbox')
-  const server = await createSignalingServer({ port: 0, host: '127.0.0.1', mailbox: { directory }, revocable: true })
+  const server = await createSignalingServer({ port: 0, host: '127.0.0.1', mailbox: { directory } })
   const [url, pass, guestPass] = [server.url, 'a'.repeat(32), 'b'.repeat(32)]
-  expect(await askForPass({ url, room: await roomAddress('minutes', stage.secret), token: '', next: pass })).toBe(
-    'fits',
-  )
+  expect(
+    await askForPass({
+      url,
+      room: await roomAddress('minutes', stage.secret),
+      token: '',
+      next: pass,
+      proof: proofOf('minutes', stage.secret),
+    }),
+  ).toBe('fits')
   const ann = await stage.member({ signaling: url, pass })
   const ticket = await invite(ann)
   await setTitle(ann, 'Draft')
@@ -121,7 +126,7 @@ test("[U5] a member with a replaced link serves guests, also after one of them h
     ['', guestPass],
     [guestPass, null],
   ] as const) {
-    expect(await askForPass({ url, room: address, token, next })).toBe('fits')
+    await expect(askForPass({ url, room: address, token, next })).rejects.toMatchObject({ reason: 'denied' })
     await expect(await stage.guest(ticket, { signaling: url })).toHaveTitle('Draft')
   }
   expect(await ann.evaluate(() => window.stage.errors)).toEqual([])

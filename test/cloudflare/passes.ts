@@ -1,4 +1,4 @@
-/** What a server with `revocable` promises, in each runtime. */
+/** What a server promises of passes, in each runtime. */
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { json } from 'node:stream/consumers'
@@ -6,13 +6,13 @@ import { afterEach, expect, it, onTestFinished } from 'vitest'
 import { httpStorage } from '../../src/mailbox/storage/http.js'
 import { askForPass, type PassState } from '../../src/mailbox/storage/pass.js'
 import type { MailboxStorage } from '../../src/shared/mailbox.js'
-import { box, copyOf, put } from '../../src/signaling/mailbox/test-mailbox.js'
+import { box, changePass, copyOf, privateRoom, put } from '../../src/signaling/mailbox/test-mailbox.js'
 import { headLine } from '../../src/signaling/mailbox-protocol.js'
 import { refusals } from '../../src/signaling/protocol.js'
 import { Bench, enterMessage, type RawClient } from '../../src/signaling/test-kit.js'
 import { mailboxUrl, type Start } from './table.js'
 
-const [room, otherRoom] = ['1'.repeat(32), '2'.repeat(32)]
+const [room, otherRoom] = [privateRoom('1'), privateRoom('2')]
 const [passA, passB] = ['a'.repeat(32), 'b'.repeat(32)]
 const versionsBox = 'c'.repeat(32)
 const [one, two] = [copyOf('one'), copyOf('two')]
@@ -29,13 +29,13 @@ export function itHasPasses(start: Start): void {
   afterEach(() => bench.dispose())
 
   async function open(options: Parameters<Start>[0] = {}) {
-    const server = await start({ revocable: true, ...options })
+    const server = await start(options)
     const { url } = server
     const ask = (token: string, at = room): Promise<PassState> => askForPass({ url, room: at, token })
     return {
       url,
       ask,
-      change: (token: string, next: string | null, at = room) => askForPass({ url, room: at, token, next }),
+      change: (token: string, next: string | null, at = room) => changePass(url, at, token, next),
       boxes: (token: string, address = room): MailboxStorage => httpStorage({ url, address, token: () => token }),
       enter: (id: string, token: string, more = {}) => bench.entered(url, room, id, { token, ...more }),
       async expectRefused(token: string): Promise<void> {
@@ -97,7 +97,7 @@ export function itHasPasses(start: Start): void {
     expect(await Promise.all(passes.map((pass) => ask(pass)))).toEqual(answers)
   })
 
-  it('[X5] a deletion erases all boxes of its room, and neither an upload under way nor a later page fills it', async () => {
+  it('[X5] neither an upload under way nor a later page fills a deleted room', async () => {
     const { url, ask, change, boxes, enter, expectRefused, restart } = await open()
     for (const name of [box, versionsBox]) await boxes('').put(name, one.id, one.bytes, [])
     await put(boxes('', otherRoom), one)
@@ -116,16 +116,45 @@ export function itHasPasses(start: Start): void {
     await expectRefused('')
     await expect(put(boxes(''), one)).rejects.toMatchObject(denied)
     expect(await boxes('', otherRoom).list(box)).toEqual([one.id])
-
-    await restart({ revocable: false })
-    expect([await ask(''), await boxes('').list(box), await boxes('').list(versionsBox)]).toEqual([
-      'unsupported',
-      [],
-      [],
-    ])
   })
 
-  it('an open room has no pass, and a server without the option has none either', async () => {
+  it.each([passA, null])("[X5] a client with only the room's address cannot set the pass %s", async (next) => {
+    const { url, ask, change, boxes, enter } = await open()
+    const member = await enter('member', '')
+    const expectNoChange = async (): Promise<void> => {
+      for (const proof of [{}, { proof: '2'.repeat(128) }, { proof: room.repeat(4) }])
+        await expect(askForPass({ url, room, token: passA, next, ...proof })).rejects.toMatchObject({
+          ...denied,
+          message: expect.stringContaining("no proof of the room's secret"),
+        })
+      expect(await ask('')).toBe('none')
+    }
+    await expectNoChange()
+    // The stranger's box is the room's first.
+    await boxes('').put(versionsBox, two.id, two.bytes, [])
+    await put(boxes(''), one)
+    await expectNoChange()
+    await member.settle()
+    expect([await boxes('').list(box), await change('', next)]).toEqual([[one.id], 'fits'])
+  })
+
+  it('[X5] stored passes count with revocable: false, which refuses each change', async () => {
+    const { ask, change, boxes, enter, expectRefused, restart } = await open()
+    await put(boxes(''), one)
+    await Promise.all([change('', passA), change('', null, otherRoom)])
+    await restart({ revocable: false })
+    expect([await ask(''), await ask(passA), await ask('', otherRoom)]).toEqual(['replaced', 'fits', 'deleted'])
+    await expectRefused('')
+    await expect(boxes('').list(box)).rejects.toMatchObject(denied)
+    await expect(put(boxes('', otherRoom), one)).rejects.toMatchObject(denied)
+    await enter('member', passA)
+    expect([await change(passA, passB), await change(passA, null), await ask('', privateRoom('3'))]).toEqual(
+      Array(3).fill('unsupported'),
+    )
+    expect(await boxes(passA).list(box)).toEqual([one.id])
+  })
+
+  it('an open room has no pass, and with revocable: false no room gets one', async () => {
     const { url, change, boxes, enter, restart } = await open()
     await put(boxes('', 'trip'), one)
     expect([await change('', passA, 'trip'), await change('', null, 'trip')]).toEqual(['unsupported', 'unsupported'])
@@ -139,7 +168,7 @@ export function itHasPasses(start: Start): void {
   it('the first pass of a room without a box counts as a new box, and a stored room can be shut beyond that limit', async () => {
     const { ask, change, boxes } = await open({ mailbox: { limits: { addressBoxesPerDay: 4, roomBoxes: 1 } } })
     await put(boxes(''), one)
-    for (const digit of '345') expect(await change('', passA, digit.repeat(32))).toBe('fits')
+    for (const digit of '345') expect(await change('', passA, privateRoom(digit))).toBe('fits')
     await expect(change('', null, otherRoom)).rejects.toMatchObject({ reason: 'limit', refusal: 'addressBoxesPerDay' })
     expect([await ask('', otherRoom), await change('', passA), await change(passA, null)]).toEqual([
       'none',
@@ -149,7 +178,7 @@ export function itHasPasses(start: Start): void {
   })
 
   it.each([passA, null])(
-    "[U5] a guest who sets the pass %s for the guests' address keeps no page from it",
+    "[U5] the pass %s of the guests' address, which a guest could set in 0.15.0, keeps no page from it",
     async (next) => {
       const { change, boxes, enter } = await open()
       const member = await enter('member', passB, { browserId: 'member' })

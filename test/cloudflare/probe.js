@@ -78,6 +78,8 @@ export class Comity extends Bundled {
       timers.clear()
       this.#state.abort()
     }
+    if (request.url.endsWith('/probe/boxes'))
+      return Response.json(this.#state.storage.sql.exec('SELECT box FROM boxes').toArray())
     counts.requests++
     return super.fetch(request)
   }
@@ -88,6 +90,7 @@ export default {
     const { pathname, searchParams } = new URL(request.url)
     if (pathname.startsWith('/probe/')) {
       if (pathname === '/probe/reset') await Promise.allSettled([env.COMITY.getByName('app').fetch(request)])
+      if (pathname === '/probe/boxes') return env.COMITY.getByName('app').fetch(request)
       if (pathname === '/probe/pass-day') passDay()
       if (pathname === '/probe/refuse') refused = searchParams.get('what')
       return Response.json({ ...counts, timers: timers.size })

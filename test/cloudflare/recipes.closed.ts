@@ -94,7 +94,7 @@ it("create writes the manual's settings with the folder's name, and keeps local 
   const name = expect.stringMatching(/^our-app-[\da-f]{6}$/)
   expect(JSON.parse(read('wrangler.jsonc'))).toEqual({ ...JSON.parse(settings), name, main: 'worker.ts' })
   expect(read('.gitignore')).toContain('.dev.vars')
-  expect(read('vite.config.ts')).toContain('comity({ revocable: true, printCommand: false }),')
+  expect(read('vite.config.ts')).toContain('comity({ printCommand: false }),')
   expect(read('tsconfig.json')).toContain('worker.ts')
 })
 
@@ -116,6 +116,8 @@ it('a token opens one room and its mailbox, and the operator deletes one mailbox
   expect((await fetch(`${origin}/mailbox?room=other`, { method: 'DELETE' })).status).toBe(403)
   await fetch(`${origin}/mailbox?room=trip`, { method: 'DELETE', headers: { operator: 'yes' } })
   expect(await storageOf('trip').list(box)).toEqual([])
+  const byName = await fetch(`${origin}/mailbox?room=club`, { method: 'DELETE', headers: { operator: 'yes' } })
+  expect(byName.status).toBe(500)
   expect(await storageOf('other').get(box, copy.id)).toEqual(copy.bytes)
 })
 

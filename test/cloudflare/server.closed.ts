@@ -1,7 +1,16 @@
 /** The table on workerd, and what only the Durable Object has to do. */
 import { afterEach, describe, expect, it } from 'vitest'
+import { httpStorage } from '../../src/mailbox/storage/http.js'
 import { askForPass } from '../../src/mailbox/storage/pass.js'
-import { box, type Copy, copyOf, put, sha256 } from '../../src/signaling/mailbox/test-mailbox.js'
+import {
+  box,
+  type Copy,
+  changePass,
+  copyOf,
+  privateRoom,
+  put,
+  sha256,
+} from '../../src/signaling/mailbox/test-mailbox.js'
 import { headLine } from '../../src/signaling/mailbox-protocol.js'
 import { writePacket } from '../../src/signaling/packet.js'
 import { Bench, enterMessage } from '../../src/signaling/test-kit.js'
@@ -27,13 +36,13 @@ const start: Start = async (options = {}) => {
 describe('the table', () => itServes(start))
 
 describe('passes', () => {
-  const [room, otherRoom, pass] = ['1'.repeat(32), '2'.repeat(32), 'a'.repeat(32)]
+  const [room, otherRoom, pass] = [privateRoom('1'), privateRoom('2'), 'a'.repeat(32)]
   itHasPasses(start)
 
   it('outlast unused boxes, and cost a visit no written row', async () => {
     const workerd = await startWorkerd({ options: { mailbox: { limits: { unusedMs: 300 } } } })
     const { url } = workerd
-    await askForPass({ url, room, token: '', next: pass })
+    await changePass(url, room, '', pass)
     await put(storageAt(url, otherRoom), one)
     const lookForCopy = () =>
       storageAt(url)
@@ -50,28 +59,24 @@ describe('passes', () => {
     const workerd = await startWorkerd()
     const { url } = workerd
     for (const address of [room, otherRoom]) await put(storageAt(url, address), one)
-    await askForPass({ url, room: otherRoom, token: '', next: pass })
+    await changePass(url, otherRoom, '', pass)
     await workerd.refuse('deletes')
-    await expect(askForPass({ url, room, token: '', next: null })).rejects.toMatchObject({ reason: 'unreachable' })
-    const restartWith = async (options: object): Promise<void> => {
-      await workerd.kill()
-      workerd.setOptions(options)
-      await workerd.start()
-      await expect.poll(() => storageAt(url).list(box), { timeout: 10_000 }).toEqual([])
-    }
-    await restartWith({ revocable: false })
-    expect(await storageAt(url, room).list(box)).toEqual([one.id])
-    await restartWith({ revocable: true })
+    await expect(changePass(url, room, '', null)).rejects.toMatchObject({ reason: 'unreachable' })
+    await workerd.refuse('nothing')
+    expect(await workerd.countBoxes(room)).toBe(1)
     await workerd.passDay()
     await storageAt(url).list(box)
-    await restartWith({ revocable: false })
-    expect([await storageAt(url, room).list(box), await storageAt(url, otherRoom).list(box)]).toEqual([[], [one.id]])
+    expect([await workerd.countBoxes(room), await workerd.countBoxes(otherRoom)]).toEqual([0, 1])
+
+    await httpStorage({ url, address: otherRoom, token: () => pass }).put('c'.repeat(32), one.id, one.bytes, [])
+    await changePass(url, otherRoom, pass, null)
+    expect(await workerd.countBoxes(otherRoom)).toBe(0)
   })
 
-  it('a storage that cannot be read admits no page to a private room, and one that takes no writes changes no pass', async () => {
+  it('a storage that cannot be read keeps an old link from the members, and one that takes no writes changes no pass', async () => {
     const workerd = await startWorkerd()
     const { url } = workerd
-    await askForPass({ url, room, token: '', next: pass })
+    await changePass(url, room, '', pass)
     await workerd.refuse('writes')
     await expect(askForPass({ url, room, token: pass, next: null })).rejects.toMatchObject({
       reason: 'limit',
@@ -80,6 +85,7 @@ describe('passes', () => {
     await bench.entered(url, room, 'ada', { token: pass })
     await workerd.refuse('all')
     await workerd.reset()
+    await bench.entered(url, room, 'ben', { token: pass })
     const removed = await bench.raw(url)
     removed.send(enterMessage(room, 'removed'))
     expect(await removed.take('error')).toMatchObject({ code: 'server-error' })

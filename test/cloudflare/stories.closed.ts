@@ -123,8 +123,7 @@ describe.runIf(isThorough)('at length', () => {
   it.each(['writes', 'all'] as const)(
     'the storage refuses %s: people work, and are told that it is not passed on',
     async (what) => {
-      // An object with passes admits no page while it cannot read them.
-      const workerd = await startWorkerd({ options: { revocable: what === 'writes' } })
+      const workerd = await startWorkerd()
       await workerd.refuse(what)
       const [ada, ben] = await people.meet(workerd.origin)
       const invitation = ada.url()

@@ -1,12 +1,14 @@
 /** The app's own workerd, which runs a bundle of `wrangler deploy --dry-run` inside `probe.js`. */
 
 import { type ChildProcess, spawn } from 'node:child_process'
+import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { freePort } from '../../scripts/port.js'
+import { prefixOf } from '../../src/signaling/mailbox/store.js'
 import { inApp } from './app.js'
 
 /** Sums since the start of the process, and the timers that are set now. */
@@ -104,6 +106,13 @@ export class Workerd {
 
   counts(): Promise<Counts> {
     return this.#probe('counts')
+  }
+
+  /** How many boxes of this room the object has, also if it refuses each request for them. */
+  async countBoxes(room: string): Promise<number> {
+    const rows: { box: string }[] = await (await fetch(`${this.origin}/probe/boxes`)).json()
+    const prefix = prefixOf(room, (data) => createHash('sha256').update(data).digest('hex'))
+    return rows.filter(({ box }) => box.startsWith(prefix)).length
   }
 
   /** Ends the object as a deploy does. The process and its modules stay. */

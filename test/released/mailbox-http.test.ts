@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { importRelease } from '../../bench/release.js'
 import { askForPass } from '../../src/mailbox/storage/pass.js'
 import { createToken, requireToken } from '../../src/signaling/index.js'
-import { newFolder } from '../../src/signaling/mailbox/test-mailbox.js'
+import { changePass, newFolder, privateRoom } from '../../src/signaling/mailbox/test-mailbox.js'
 import { isBefore, isDue, isInHistory, releasesFrom } from './builds.js'
 import { loadServerCode, type ServerCode, todaysServers } from './mailbox-code.js'
 import { box, copyOf, idsIn, openRoom, put } from './stored-boxes.js'
@@ -13,10 +13,10 @@ const key = 'a key that is long enough for the tokens of this test'
 describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))('[X5] release %s', (release) => {
   let loaded: Promise<ServerCode> | undefined
 
-  it("as the server has no passes by default, and names its fullness as today's does", async () => {
+  it("as the server says that it has no passes, and names its fullness as today's does", async () => {
     loaded ??= loadServerCode(release)
     const mailbox = { directory: newFolder(), limits: { bytes: 1 } }
-    const server = await (await loaded).createSignalingServer({ host: '127.0.0.1', port: 0, mailbox })
+    const server = await (await loaded).createSignalingServer({ host: '127.0.0.1', port: 0, mailbox, revocable: false })
     onTestFinished(() => server.close())
     const { url } = server
     expect(await askForPass({ url, room: '1'.repeat(32), token: '', next: null })).toBe('unsupported')
@@ -36,9 +36,17 @@ describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))('[X5] re
       const mailbox = { directory: newFolder() }
       const server = await servers.createSignalingServer({ host: '127.0.0.1', port: 0, mailbox, revocable: true })
       onTestFinished(() => server.close())
-      const [place, pass] = [{ url: server.url, room: '1'.repeat(32) }, '2'.repeat(32)]
-      const states = []
-      for (const asked of [{}, { next: pass }, {}, { token: pass, next: null }, { token: pass }])
+      const [place, pass] = [{ url: server.url, room: privateRoom('1') }, '2'.repeat(32)]
+      const states = [await pages.askForPass({ ...place, token: '' })]
+      // That page cannot prove the secret, so a room's first pass needs a page of today.
+      if (side === 'page' && release === '0.15.0')
+        await expect(pages.askForPass({ ...place, token: '', next: pass })).rejects.toMatchObject({
+          name: 'MailboxError',
+          reason: 'denied',
+          message: expect.stringContaining('reload the page'),
+        })
+      states.push(await changePass(server.url, place.room, '', pass))
+      for (const asked of [{}, { token: pass, next: null }, { token: pass }])
         states.push(await pages.askForPass({ ...place, token: '', ...asked }))
       expect(states).toEqual(['none', 'fits', 'replaced', 'fits', 'deleted'])
     },

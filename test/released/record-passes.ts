@@ -15,6 +15,7 @@ import type * as Rooms from '../../src/app/rooms.js'
 import type { roomAddress } from '../../src/client/secret.js'
 import type { mailbox } from '../../src/mailbox/index.js'
 import type { askForPass } from '../../src/mailbox/storage/pass.js'
+import { addressProvedBy, proofOf } from '../../src/signaling/secret-proof.js'
 import type { ServerCode } from './mailbox-code.js'
 import type { Texts } from './record-app.js'
 import { copyOf, openObjectStorage, packDirectory, put } from './stored-boxes.js'
@@ -61,11 +62,15 @@ for (const [name, value] of Object.entries({ localStorage, sessionStorage }))
   Object.defineProperty(globalThis, name, { value })
 
 const known = await code.makeRoom('trip')
-const rooms = { replaced: await code.roomAddress('trip', known.secret), deleted: 'd'.repeat(32), first: 'f'.repeat(32) }
+const rooms = {
+  replaced: await code.roomAddress('trip', known.secret),
+  deleted: addressProvedBy('d'.repeat(128)),
+  first: 'f'.repeat(32),
+}
 
 async function fill(url: string): Promise<void> {
   for (const address of Object.values(rooms)) await put(code.httpStorage({ url, address }), copyOf('ann'))
-  await code.askForPass({ url, room: rooms.deleted, token: '', next: null })
+  await code.askForPass({ url, room: rooms.deleted, token: '', next: null, proof: 'd'.repeat(128) })
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'comity-record-'))
@@ -80,7 +85,7 @@ const [pass = '', earlier = ''] = code.findRoom(known.secret)?.passes ?? []
 const storage = openObjectStorage(database)
 const { url } = startWorker(code, storage, { revocable: true })
 await fill(url)
-await code.askForPass({ url, room: rooms.replaced, token: '', next: earlier })
+await code.askForPass({ url, room: rooms.replaced, token: '', next: earlier, proof: proofOf('trip', known.secret) })
 await code.askForPass({ url, room: rooms.replaced, token: earlier, next: pass })
 storage.close()
 

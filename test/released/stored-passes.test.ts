@@ -40,7 +40,7 @@ describe.each(['0.15.0'])('%s has left', (release) => {
 
   it('[X5] a directory in which a replaced link and a deleted room stay shut', async () => {
     const directory = unpackDirectory(recorded.directory, newFolder())
-    await expectPasses((await bench.server({ mailbox: { directory }, revocable: true })).url)
+    await expectPasses((await bench.server({ mailbox: { directory } })).url)
   })
 
   it.runIf(hasSqlite)('[X6] the same in the tables of a Durable Object', async () => {
@@ -52,7 +52,7 @@ describe.each(['0.15.0'])('%s has left', (release) => {
     const database = join(newFolder(), 'object.sqlite')
     writeFileSync(database, recorded.database, 'base64')
     const storage = openObjectStorage(database)
-    const worker = startWorker(todaysServers, storage, { revocable: true })
+    const worker = startWorker(todaysServers, storage)
     onTestFinished(() => {
       vi.useRealTimers()
       worker.close()
@@ -63,7 +63,7 @@ describe.each(['0.15.0'])('%s has left', (release) => {
 
   it('a listed room that shows its new link once, and gives its pass to a server that has lost its disk', async () => {
     onTestFinished(() => void vi.unstubAllGlobals())
-    const { url } = await bench.server({ mailbox: { directory: newFolder() }, revocable: true })
+    const { url } = await bench.server({ mailbox: { directory: newFolder() } })
     const { localStorage } = openWindow('/', async () => {})
     for (const [key, text] of Object.entries(texts)) localStorage.setItem(key, text)
     const known = findRoom(secret) ?? expect.fail('the room is not listed')

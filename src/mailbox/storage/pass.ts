@@ -15,6 +15,8 @@ export interface PassRequest {
   readonly token: string
   /** The new pass, 32 hex digits. Null deletes the room. Without it, the request only asks. */
   readonly next?: string | null
+  /** The `proofOf` the room's secret. A change needs it while the room has no pass. */
+  readonly proof?: string
 }
 
 /**

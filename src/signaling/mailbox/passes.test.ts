@@ -5,29 +5,32 @@ import { afterEach, expect, test, vi } from 'vitest'
 import { httpStorage } from '../../mailbox/storage/http.js'
 import { askForPass } from '../../mailbox/storage/pass.js'
 import type { SignalingServerOptions } from '../server/server.js'
+import { Bench, enterMessage } from '../test-kit.js'
 import { DirectoryStore } from './directory.js'
 import { nodeDisk } from './disk.js'
 import { defaultMailboxLimits, type MailboxLimits } from './limits.js'
 import { Passes } from './passes.js'
 import { Quotas } from './quotas.js'
 import { passBoxOf, prefixOf } from './store.js'
-import { box, copyOf, MemoryStore, newFolder, put, sha256, start } from './test-mailbox.js'
+import { box, changePass, copyOf, MemoryStore, newFolder, privateRoom, put, sha256, start } from './test-mailbox.js'
 
-const [room, otherRoom, pass] = ['1'.repeat(32), '2'.repeat(32), 'a'.repeat(32)]
+const [room, otherRoom, pass] = [privateRoom('1'), privateRoom('2'), 'a'.repeat(32)]
 const copy = copyOf('first')
 const passBox = passBoxOf(prefixOf(room, sha256))
 const roomBox = prefixOf(room, sha256) + box
 
+const bench = new Bench()
 afterEach(() => void vi.restoreAllMocks())
+afterEach(() => bench.dispose())
 
-async function open(directory = newFolder(), limits: MailboxLimits = {}, revocable = true) {
-  const server = await start({ revocable, mailbox: { directory, limits } })
+async function open(directory = newFolder(), limits: MailboxLimits = {}, more: SignalingServerOptions = {}) {
+  const server = await start({ ...more, mailbox: { directory, limits } })
   const { url } = server
   return {
     server,
     directory,
     ask: (token: string, at = room) => askForPass({ url, room: at, token }),
-    change: (token: string, next: string | null, at = room) => askForPass({ url, room: at, token, next }),
+    change: (token: string, next: string | null, at = room) => changePass(url, at, token, next),
     boxes: (token: string) => httpStorage({ url, address: room, token: () => token }),
   }
 }
@@ -69,6 +72,7 @@ test('a copy of the directory has the pass only as a hash, and deleteMailbox lea
 test('a full server lets members shut a room that it has, and a deletion frees its bytes and its line of usage', async () => {
   const before = await open()
   await put(before.boxes(''), copyOf('large', 100_000))
+  await before.boxes('').put('c'.repeat(32), copy.id, copy.bytes, [])
   await before.server.close()
   const { server, directory, change } = await open(before.directory, { bytes: 1 })
   const usage = (): string => readFileSync(join(directory, 'usage.json'), 'utf8')
@@ -100,17 +104,60 @@ test('a change whose disk fails after the new copy holds as a restart would find
   expect(await ask(pass)).toBe('deleted')
 })
 
-test('a server without the option warns of the passes that it ignores, and keeps what pages then store', async () => {
+test.each<[string, () => SignalingServerOptions]>([
+  ['authorize', () => ({ authorize: (_, at) => at !== otherRoom })],
+  ['keep', () => ({ keep: { directory: newFolder(), log() {} } })],
+])('[X5] stored passes count beside %s', async (name, more) => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  const { server, directory, change } = await open()
-  await change('', null)
-  await server.close()
-  expect(warn).not.toHaveBeenCalled()
-  const without = await open(directory, {}, false)
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining('the old links work again'))
-  await put(without.boxes(''), copy)
-  await without.server.close()
-  expect(await (await open(directory, {}, false)).boxes('').list(box)).toEqual([copy.id])
+  const before = await open()
+  await put(before.boxes(''), copy)
+  await before.change('', pass)
+  await before.server.close()
+  const { server, ask, change, boxes } = await open(before.directory, {}, more())
+  expect([await ask(''), await change(pass, null)]).toEqual(['replaced', 'unsupported'])
+  await expect(boxes('').list(box)).rejects.toMatchObject({ reason: 'denied' })
+  expect(await boxes(pass).list(box)).toEqual([copy.id])
+  const refused = [enterMessage(room, 'removed'), enterMessage(room, 'posing', { browserId: 'guest' })]
+  if (name === 'authorize') refused.push(enterMessage(otherRoom, 'unknown'))
+  for (const message of refused) {
+    const client = await bench.raw(server.url)
+    client.send(message)
+    expect(await client.take('error')).toMatchObject({ code: 'unauthorized' })
+  }
+  await bench.entered(server.url, room, 'member', { token: pass })
+  expect(warn.mock.calls.join().includes('only with its pass as the token')).toBe(name === 'authorize')
+})
+
+test.each([
+  ['', pass],
+  [pass, ''],
+])('[X6] while the pass is unreadable, pages with the token "%s" meet, and none with another', async (first, other) => {
+  const before = await open()
+  await before.change('', pass)
+  await before.server.close()
+  const { server, ask } = await open(before.directory)
+  const read = vi.spyOn(DirectoryStore.prototype, 'sizes').mockRejectedValue(new Error('EIO'))
+  const early = await bench.entered(server.url, room, 'ada', { token: first })
+  expect((await bench.entered(server.url, room, 'ben', { token: first })).answer.peers).toHaveLength(1)
+  const late = await bench.raw(server.url)
+  late.send(enterMessage(room, 'cy', { token: other }))
+  expect(await late.take('error')).toMatchObject({ code: 'server-error' })
+
+  read.mockRestore()
+  const member = await bench.entered(server.url, room, 'dee', { token: pass })
+  expect([member.answer.peers.length, await ask('')]).toEqual([first === pass ? 2 : 0, 'replaced'])
+  if (first !== pass) expect(await early.take('error')).toMatchObject({ code: 'unauthorized' })
+})
+
+test("deleteMailbox and deleteRoom reject a private room's name, and name roomAddress", async () => {
+  const { server, directory, boxes } = await open(newFolder(), {}, { keep: { directory: newFolder(), log() {} } })
+  await put(boxes(''), copy)
+  for (const call of ['deleteMailbox', 'deleteRoom'] as const)
+    await expect(server[call]('club')).rejects.toThrow(/no open room of this name.*roomAddress/)
+  expect(await boxes('').list(box)).toEqual([copy.id])
+  await put(httpStorage({ url: server.url, address: 'club' }), copy)
+  for (const address of ['club', 'club', room, room, otherRoom]) await server.deleteRoom(address)
+  expect(boxesIn(directory)).toEqual([])
 })
 
 test('a pass outlasts the unused boxes of its room', async () => {
@@ -122,7 +169,11 @@ test('a pass outlasts the unused boxes of its room', async () => {
 
 test('the server reads a pass once, remembers no failure, and forgets the first of many rooms', async () => {
   const store = new MemoryStore()
-  const passes = new Passes(store, new Quotas(store, defaultMailboxLimits), sha256, { sendAway() {}, erase() {} })
+  const passes = new Passes(store, new Quotas(store, defaultMailboxLimits), sha256, {
+    mayChange: true,
+    sendAway() {},
+    erase() {},
+  })
   const read = vi.spyOn(store, 'sizes').mockRejectedValueOnce(new Error('EIO'))
   await expect(passes.stateOf(room, '')).rejects.toThrow('EIO')
   for (const token of ['', pass]) expect(await passes.stateOf(room, token)).toBe('none')

@@ -6,7 +6,9 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
+import { askForPass, type PassState } from '../../mailbox/storage/pass.js'
 import type { MailboxStorage } from '../../shared/mailbox.js'
+import { addressProvedBy } from '../secret-proof.js'
 import { createSignalingServer, type SignalingServer, type SignalingServerOptions } from '../server/server.js'
 import type { BoxStore, Sha256 } from './store.js'
 
@@ -81,4 +83,15 @@ export async function listen(server: Server): Promise<string> {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => server.close().closeAllConnections())
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+/** The address of a private room, one for each hex digit. */
+export function privateRoom(digit: string): string {
+  return addressProvedBy(digit.repeat(128))
+}
+
+/** A member's request in a `privateRoom`, with the proof of its secret. */
+export function changePass(url: string, room: string, token: string, next: string | null): Promise<PassState> {
+  const digit = [...'0123456789abcdef'].find((digit) => privateRoom(digit) === room)
+  return askForPass({ url, room, token, next, ...(digit && { proof: digit.repeat(128) }) })
 }

@@ -8,6 +8,13 @@ interface Given {
   readonly redis?: unknown
 }
 
+/** By this key a command names the directory of its mailboxes while they are off, so that its passes still count. */
+export const passDirectory: unique symbol = Symbol('passDirectory')
+
+export interface WithPassDirectory {
+  readonly [passDirectory]?: string
+}
+
 /** Why `revocable` excludes each of these options. */
 export const revocableConflicts = {
   authorize: "a page has one token, and the room's pass would take its place",
@@ -15,14 +22,18 @@ export const revocableConflicts = {
   redis: 'the other processes would not learn of a new pass',
 } as const
 
-/** Throws TypeError if `revocable` cannot work. `hasOwnStore`: the server has a directory or a Durable Object. */
-export function checkRevocable(options: Given, hasOwnStore: boolean): void {
-  const { revocable = false } = options
+/**
+ * Whether members may change passes: by default wherever that can work. `hasOwnStore`: the server has a directory or a
+ * Durable Object. Throws TypeError for a `revocable: true` that cannot work.
+ */
+export function isRevocable(options: Given, hasOwnStore: boolean): boolean {
+  const { revocable } = options
+  const conflict = (['authorize', 'keep', 'redis'] as const).find((name) => options[name] !== undefined)
+  if (revocable === undefined) return hasOwnStore && !conflict
   if (typeof revocable !== 'boolean') throw new TypeError(`revocable: expected a boolean, got ${typeof revocable}`)
-  if (!revocable) return
-  for (const name of ['authorize', 'keep', 'redis'] as const)
-    if (options[name] !== undefined)
-      throw new TypeError(`revocable: expected no ${name}, since ${revocableConflicts[name]}`)
+  if (!revocable) return false
+  if (conflict) throw new TypeError(`revocable: expected no ${conflict}, since ${revocableConflicts[conflict]}`)
   if (!hasOwnStore)
     throw new TypeError('revocable: expected mailbox.directory beside it, where the server stores the passes of rooms')
+  return true
 }
