@@ -36,7 +36,7 @@ it.runIf(process.platform === 'linux')('the shell command deletes one room', asy
   const server = await start({ mailbox: { directory } })
   const clients = [clientOf(server), clientOf(server, 'other')]
   for (const client of clients) await put(client, first)
-  const [, folder] = /^rm -r "\/var\/lib\/comity\/mailbox\/(.*)/m.exec(text) ?? []
+  const [, folder] = /^rm -r "\/var\/lib\/comity\/rooms\.mailbox\/(.*)/m.exec(text) ?? []
   execSync(`rm -r "./${folder}`, { cwd: directory })
   expect(await Promise.all(clients.map((client) => client.list(box)))).toEqual([[], [first.id]])
 })
