@@ -36,8 +36,10 @@ export interface MarkStore {
   /** Makes that mark an orphan, unless its page has run since it was asked. The page hears of that when it runs again. */
   takeIfSilent(key: string): void
   read(): Promise<StoredMarks>
+  /** Resolves with the keys that have this prefix, and their values. `comity/versions` keeps such records beside the marks. */
+  readRecords(prefix: string): Promise<(readonly [key: string, value: unknown])[]>
   /** Begins within the call, and resolves when all changes are on the disk. Null deletes a key. */
-  write(changes: readonly (readonly [key: string, value: Mark | true | null])[]): Promise<void>
+  write(changes: readonly (readonly [key: string, value: object | true | null])[]): Promise<void>
   /** Calls the listener when another page has written, and when a mark that `read` has shown becomes an orphan. */
   watch(listener: () => void): void
   close(): void

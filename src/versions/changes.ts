@@ -23,20 +23,22 @@ export function calendarOf(key: string): string | undefined {
   return ofBooking.exec(key)?.[1]
 }
 
-/** The differences that a restore of `old` writes. `queues` are prefixes: their tasks stay, so that none runs twice. */
+/** False for what a restore leaves as it is. `queues` are prefixes: their tasks stay, so that none runs twice. */
+export function isRestored(kind: keyof Changes, name: string, queues: readonly string[]): boolean {
+  if (kind === 'documents') return true
+  return !ofLibrary.test(name) && !(kind === 'keys' && queues.some((queue) => isTaskOf(queue)(name)))
+}
+
+/** The differences that a restore of `old` writes. */
 export function changesBetween(
   old: Backup,
   present: Backup,
   queues: readonly string[],
   only: (name: string) => boolean = () => true,
 ): Changes {
-  const tests = queues.map(isTaskOf)
-  const isTask = (key: string): boolean => tests.some((test) => test(key))
-  return {
-    keys: changesOf(old.keys, present.keys).filter(({ name }) => !ofLibrary.test(name) && !isTask(name) && only(name)),
-    variables: changesOf(old.variables, present.variables).filter(({ name }) => !ofLibrary.test(name) && only(name)),
-    documents: changesOf(old.documents, present.documents).filter(({ name }) => only(name)),
-  }
+  const of = (kind: keyof Changes): Change[] =>
+    changesOf(old[kind], present[kind]).filter(({ name }) => isRestored(kind, name, queues) && only(name))
+  return { keys: of('keys'), variables: of('variables'), documents: of('documents') }
 }
 
 /** Those that free space come first, so that a room that fits in the end fits on the way. */

@@ -14,6 +14,27 @@ const turnMax = 15_000
 /** The most turns of a round. Further members share them, since one typist among many readers must not wait long. */
 const turnsMax = 8
 
+/** A loss counts from this share of the content, as for a version's `isBeforeLoss`. */
+const lossShare = 0.2
+/** A smaller loss never counts, bytes: a few words. */
+const lossMin = 20
+/** A loss of so many bytes counts in a room of any size: a paragraph. */
+const lossMax = 500
+/** The pause after an upload has not reached the server, ms: as the longest one of the mailbox. */
+const unreachablePause = 30_000
+/** The pause after a refused upload doubles so often: to an hour with the default of `every`. */
+const doublingsMax = 5
+
+/** True if a loss of `bytes` from a content of `size` bytes gets a version. */
+export function isLarge(bytes: number, size: number): boolean {
+  return bytes >= Math.min(Math.max(lossMin, size * lossShare), lossMax)
+}
+
+/** The ms until the next try to file a loss. `failures` have come before this one. */
+export function retryAfter(error: unknown, every: number, failures: number): number {
+  return Object(error).reason === 'unreachable' ? unreachablePause : every * 2 ** Math.min(failures, doublingsMax)
+}
+
 /** The least ms from the version `last` to the next one. */
 export function pauseAfter(last: Entry | undefined, every: number): number {
   return Math.max(every, (last?.bytes ?? 0) / meanBytesPerMs)

@@ -11,6 +11,8 @@ import { restoreLabel } from './thin.js'
 
 type Only = (name: string) => boolean
 
+/** A restore holds this lock, in all releases. */
+export const restoreLock = 'comity:restore'
 /** The `owner` of the locks of `editKey`, in all releases. */
 const editOwner = 'comity:edit'
 /** A restore repeats a failed one within this time, ms. Later the undo of the first try would take back much other work. */
@@ -54,12 +56,13 @@ export class Restorer {
 
   /** `old` is the content of the version `id`. Resolves and rejects as `Versions.restore` does. */
   restore(id: string, old: Backup, only: Only = () => true): Promise<string> {
-    const { peer, shelf, room, inTurn } = this.#parts
-    return room().locks.request('comity:restore', async (lock) => {
+    const { peer, shelf, room, activity, inTurn } = this.#parts
+    const run = async (lock: Lock): Promise<string> => {
       const at = peer.connection.clock.now().monotonic
       // A repeat finds the room half restored, so its undo is that of the first try.
       const earlier = this.#attempt?.id === id && at < this.#attempt.at + repeatWithin ? this.#attempt : undefined
       const saved = await this.#save(earlier ? '' : restoreLabel)
+      activity.isRestoring = true
       const queues = await inTurn(() => shelf.queues())
       const attempt = earlier ?? {
         id,
@@ -92,7 +95,12 @@ export class Restorer {
       await whenSaved(room())
       this.#attempt = undefined
       return attempt.undo
-    })
+    }
+    return room().locks.request(restoreLock, (lock) =>
+      run(lock).finally(() => {
+        activity.isRestoring = false
+      }),
+    )
   }
 
   /** Calls `replaces` with each export that it is about to write over. */

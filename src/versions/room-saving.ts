@@ -55,6 +55,14 @@ export function whenSaved(room: Room<unknown, unknown>, within?: number): Promis
   })
 }
 
+/** True if the page has what the box had, and knows of nothing that keeps its work from the server. */
+export function isInStep(room: unknown): boolean {
+  const { status, saving } = mailboxOf(room)
+  const { error } = saving.status.current
+  const isRead = status.current.state === 'sending' || status.current.state === 'current'
+  return isRead && (!error || error.code === 'conflict' || isLoss(error))
+}
+
 /** Such an error tells of an earlier copy, and keeps no work from being saved. */
 function isLoss(error: unknown): boolean {
   return ['damaged', 'lost'].includes(Object(error).reason)

@@ -7,7 +7,7 @@ import { compareStrings, decode, encode } from '../shared/codec.js'
 import { joinUpdates } from '../shared/join-updates.js'
 import { isPerson } from '../shared/people.js'
 import { decodeValue, encodeValue } from '../shared/value.js'
-import { readUpdate } from '../shared/yjs-update.js'
+import { readUpdate, type Update } from '../shared/yjs-update.js'
 
 export interface State {
   /** An export in which each Yjs document is one update without deleted content. */
@@ -32,18 +32,20 @@ export async function stateOf(exported: Uint8Array): Promise<State> {
   }
 }
 
-/** The `size` that `stateOf` would give, at a part of its cost. */
-export function sizeOf(exported: Uint8Array): number {
-  return contentOf(readOwnExport(exported)).size
-}
-
-interface Content {
+export interface Content {
   readonly variables: NamedValues
-  readonly documents: readonly { readonly name: string; readonly update: Uint8Array; readonly mark: unknown }[]
+  readonly documents: readonly {
+    readonly name: string
+    readonly update: Uint8Array
+    readonly structs: Update['structs']
+    readonly size: number
+    readonly mark: unknown
+  }[]
   readonly size: number
 }
 
-function contentOf({ keys, variables: all, documents: raw = [] }: Backup): Content {
+/** Has the `size` that `stateOf` would give, at a part of its cost. */
+export function contentOf({ keys, variables: all, documents: raw = [] }: Backup): Content {
   // A restore must not take the name of a person who has come since.
   const variables = all.filter(([name]) => !isPerson(name))
   const documents = raw.flatMap(([name, bytes]) => {
@@ -52,7 +54,7 @@ function contentOf({ keys, variables: all, documents: raw = [] }: Backup): Conte
     const size = [...structs.values()].flat().reduce((sum, { content }) => sum + content.length, 0)
     // Browsers split the same insertions in different places, so the digest has only how far each client has got.
     const ends = [...structs].map(([client, all]) => [client, all.reduce((sum, { length }) => sum + length, 0)])
-    return structs.size > 0 ? [{ name, update, size, mark: [name, ends, [...deletions]] }] : []
+    return structs.size > 0 ? [{ name, update, structs, size, mark: [name, ends, [...deletions]] }] : []
   })
   const sizes = [...keys, ...variables].map(([name, value]) => name.length + value.length)
   return {

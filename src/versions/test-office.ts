@@ -9,12 +9,14 @@ import { prefixLength } from '../signaling/mailbox/store.js'
 import { tooLargeMessage } from '../signaling/mailbox-protocol.js'
 import { ComityProvider } from '../yjs/index.js'
 import { keepVersions, type VersionsOptions } from './index.js'
+import { mailboxOf } from './room-saving.js'
 
 export const [minute, day] = [60_000, 86_400_000]
 
 export const good = { keys: { day: 'Monday', place: 'Rome' }, variables: { mood: 'fine' }, text: 'Pack the tent.' }
 export const junk = { keys: { junk: 1 }, variables: { noise: 2 }, text: 'asdf' }
 type Content = { keys: object; variables: object; text: string }
+type Entering = VersionsOptions & { hasEditor?: boolean; isOffline?: boolean }
 
 /** An app's own storage, with the quotas of a real server. */
 export class LimitedStorage implements MailboxStorage {
@@ -64,9 +66,9 @@ export async function planOffice(where: string | MailboxStorage = '/signal', see
   const errors: Error[] = []
   trip.doubles.keepsDocuments = true
 
-  /** `hasEditor: false` opens no provider. */
-  async function enter(name: string, { hasEditor = true, ...options }: VersionsOptions & { hasEditor?: boolean } = {}) {
-    const person = await trip.enter(name)
+  /** `hasEditor: false` opens no provider. `isOffline` waits neither for the room nor for other pages. */
+  async function enter(name: string, { hasEditor = true, isOffline = false, ...options }: Entering = {}) {
+    const person = await (isOffline ? trip.open(name) : trip.enter(name))
     const { room } = person
     const versions = keepVersions(room, { onError: (error) => errors.push(error), ...options })
     const doc = new Doc()
@@ -74,7 +76,7 @@ export async function planOffice(where: string | MailboxStorage = '/signal', see
     onTestFinished(() => doc.destroy())
     const [text, variables] = [doc.getText(), room.variables('')]
     await done(Promise.all([versions.ready, variables.loaded]))
-    await until(() => provider?.synced ?? true)
+    await until(() => isOffline || (provider?.synced ?? true))
     const saved = () => until(() => observeSaving(room).current.state === 'saved')
     const content = async (): Promise<Content> => ({
       keys: await person.store(),
@@ -116,5 +118,11 @@ export async function planOffice(where: string | MailboxStorage = '/signal', see
     for (let i = 0; i < days; i++) await network.advance(day)
   }
 
-  return { ...trip, errors, enter, makeMistake, passDays }
+  /** The versions that wait in the person's browser, as text. */
+  async function storedBy({ room }: { room: unknown }): Promise<string> {
+    const stored = await done(mailboxOf(room).disk().readRecords('version:'))
+    return stored.map(([, one]) => Buffer.from(Object(one).exported ?? [])).join()
+  }
+
+  return { ...trip, storedBy, errors, enter, makeMistake, passDays }
 }

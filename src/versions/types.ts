@@ -51,7 +51,7 @@ export interface Versions {
   save(label?: string): Promise<string>
   /** Resolves with the version as a backup, which `room.import` takes. It is not encrypted. */
   export(id: string): Promise<Uint8Array>
-  /** Deletes these versions for all members. Ignores unknown ids. */
+  /** Deletes these versions for all members. No page files an earlier capture afterwards. Ignores unknown ids. */
   delete(ids: readonly string[]): Promise<void>
   /**
    * Takes keys, variables and Yjs documents back to that version, by new writes and deletions. Counters, games, queues

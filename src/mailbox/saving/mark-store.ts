@@ -15,6 +15,7 @@ export const noMarks: MarkStore = {
   ask: () => {},
   takeIfSilent: () => {},
   read: async () => ({ isTracked: false, marks: [] }),
+  readRecords: async () => [],
   write: async () => {},
   watch: () => {},
   close: () => {},
@@ -84,6 +85,15 @@ export class BrowserMarks implements MarkStore {
       return { key, mark: marks.result[i] as Mark, isOrphan }
     })
     return { isTracked: tracked.result > 0, marks: found }
+  }
+
+  async readRecords(prefix: string): ReturnType<MarkStore['readRecords']> {
+    const range = IDBKeyRange.bound(prefix, `${prefix}\uffff`)
+    const [keys, values] = await this.#transact(
+      'readonly',
+      (store) => [store.getAllKeys(range), store.getAll(range)] as const,
+    )
+    return keys.result.map((key, i) => [String(key), values.result[i]])
   }
 
   async write(changes: Parameters<MarkStore['write']>[0]): Promise<void> {

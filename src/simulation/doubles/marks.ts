@@ -43,13 +43,14 @@ export class SimMarks {
         later(() => ({
           isTracked: this.stored.has(trackedKey),
           marks: [...this.stored].flatMap(([key, mark]) =>
-            mark === true ? [] : { key, mark, isOrphan: !this.#living.has(key) },
+            mark === true || !key.startsWith(markPrefix) ? [] : { key, mark, isOrphan: !this.#living.has(key) },
           ),
         })),
+      readRecords: (prefix) => later(() => [...this.stored].filter(([key]) => key.startsWith(prefix))),
       write: (changes) =>
         later(() => {
           for (const [key, value] of changes) {
-            if (value) this.stored.set(key, value)
+            if (value) this.stored.set(key, value as Mark | true)
             else this.stored.delete(key)
           }
           tellOthers()
