@@ -6,7 +6,7 @@ import { reducerPrefixOf } from '../shared/reducer-copy.js'
 import { changesBetween } from './changes.js'
 import { mailboxOf } from './room-saving.js'
 import { Shelf } from './shelf.js'
-import { readBackup, readOwnExport } from './state.js'
+import { contentOf, readBackup, readOwnExport, stateOf } from './state.js'
 import type { Versions } from './types.js'
 
 export interface Effects {
@@ -35,6 +35,25 @@ export async function effectsOf<P, S>(room: Room<P, S>, versions: Versions, id: 
   if (present.counters.length > 0) stays.push('counters')
   if (queues.length > 0) stays.push('queues')
   return { holders: [...new Set(holders.map(({ user }) => user))], stays }
+}
+
+/**
+ * Resolves with the room's digest if it has the content of the version `id`, and else with undefined. A restored Yjs
+ * document consists of copies, so only its size is compared: equal digests of two calls tell the rest. Rejects as
+ * `effectsOf` does.
+ */
+export async function digestIfAt<P, S>(room: Room<P, S>, versions: Versions, id: string): Promise<string | undefined> {
+  const { original, queues } = peerOf(room).connection
+  if (original) return digestIfAt(original as Room<P, S>, versions, id)
+  const { body, digest } = await mailboxOf(room)
+    .spare()[1]
+    .outside(stateOf(await room.export()))
+  const [old, present] = [readBackup(await versions.export(id)), readOwnExport(body)]
+  const { keys, variables } = changesBetween(old, present, [...queues])
+  const [was, is] = [old, present].map((one) =>
+    JSON.stringify(contentOf(one).documents.flatMap(({ name, size }) => (size > 0 ? [name, size] : []))),
+  )
+  return keys.length + variables.length === 0 && was === is ? digest : undefined
 }
 
 function covers({ name, scope }: LockInfo, key: string): boolean {

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { type Browser, chromium, type Page } from '@playwright/test'
 import { afterAll, beforeAll, it, onTestFinished } from 'vitest'
+import type { Text } from 'yjs'
 import { chromiumArgs } from '../../scripts/chromium.js'
 import { freePort } from '../../scripts/port.js'
 import type { Room } from '../../src/index.js'
@@ -20,16 +21,17 @@ const expect = patient.configure({ timeout: 60_000 })
 
 declare const room: Room
 declare const versions: () => Versions
+declare const text: Text
 declare const replace: (word: string) => Promise<void>
 
-/** `replace` deletes all keys, variables and text, and writes the word into each. */
+/** `replace` deletes all keys, variables and text, and writes the word into each. An address with a query has no options. */
 const page = `
 import { openRoom } from 'comity/app'
 import { keepVersions } from 'comity/versions'
 import { ComityProvider } from 'comity/yjs'
 import { Doc } from 'yjs'
 document.body.style.font = '16px system-ui'
-const room = await openRoom('notes', { askName: true, versions: { every: 1_000 } })
+const room = await openRoom('notes', { askName: true, versions: location.search ? true : { every: 1_000 } })
 const text = new ComityProvider(room, 'note', new Doc()).doc.getText()
 const [keys, variables] = [room.store.observeAll(''), room.variables('')]
 const main = document.body.appendChild(document.createElement('main'))
@@ -44,7 +46,7 @@ async function replace(word) {
   deletions.push(...[...variables.current.keys()].map((name) => variables.get(name).delete()))
   await Promise.all([...deletions, room.store.set(word, 1), variables.get(word).set(1)])
 }
-Object.assign(window, { room, replace, versions: () => keepVersions(room, { every: 1_000 }) })
+Object.assign(window, { room, text, replace, versions: () => keepVersions(room, { every: 1_000 }) })
 `
 const [good, junk] = ['Pack the tent', 'asdf']
 
@@ -144,12 +146,38 @@ it('a new device restores what no person has saved by hand, and undoes that', as
   await has(ben, junk)
 })
 
+it('she empties the text and reloads at once, and then closes offline: a version has her last work', async () => {
+  let ann = await visit(`${url}?defaults`, 'Ann')
+  const [link, context] = [ann.url(), ann.context()]
+  const [online, offline] = ['The last words before the reload.', 'The last words, written on a train.']
+  async function writeAndEmpty(words: string): Promise<void> {
+    await ann.evaluate((words) => text.insert(0, words), words)
+    await ann.evaluate(() => text.delete(0, text.length))
+  }
+  await ann.evaluate(() => versions().ready)
+  await writeAndEmpty(online)
+  await ann.reload()
+  await expect(statusOf(ann)).toHaveText('Saved')
+  expect(await ann.evaluate(isFiled, online)).toBe(true)
+
+  await context.setOffline(true)
+  await writeAndEmpty(offline)
+  await expect(statusOf(ann)).toContainText('this device')
+  await ann.close()
+  await context.setOffline(false)
+  ann = await context.newPage()
+  await ann.goto(link)
+  await ann.locator('main').waitFor()
+  await expect(statusOf(ann)).toHaveText('Saved')
+  expect(await ann.evaluate(isFiled, offline)).toBe(true)
+})
+
 it('two people restore at once, and a restore that is cut off is repeated: the text is there once', async () => {
   const ann = await makeMistake()
   const ben = await visit(ann.url(), 'Ben')
   for (const page of [ann, ben]) await openVersions(page).then(() => askToRestore(page))
   await Promise.all([ann, ben].map((page) => press(page, 'Restore for everyone')))
-  for (const page of [ann, ben]) await page.getByRole('button', { name: 'Undo' }).waitFor()
+  for (const page of [ann, ben]) await page.getByText('The room is back at the version of').waitFor()
   for (const page of [ann, ben]) await has(page, good)
 
   await ann.evaluate((word) => replace(word), junk)
@@ -161,11 +189,20 @@ it('two people restore at once, and a restore that is cut off is repeated: the t
   await ann.reload()
   await askToRestore(ben)
   await press(ben, 'Restore for everyone')
-  await ben.getByRole('button', { name: 'Undo' }).waitFor()
+  await expect(ben.getByText('Restoring…')).toBeHidden()
   for (const page of [ann, ben]) {
     await expect(statusOf(page)).toHaveText('Saved')
     await has(page, good)
   }
+
+  await ann.getByText('Ben has taken the room back to an earlier version.').waitFor()
+  await picture(ann, 'news')
+  await press(ann, 'OK')
+  await ann.evaluate(() => text.insert(0, 'Her line. '))
+  await expect(ben.locator('main')).toContainText('Her line.')
+  await ben.locator('.panel').getByRole('button', { name: 'Undo', exact: true }).click()
+  await ben.getByRole('button', { name: 'Undo for everyone' }).waitFor()
+  await picture(ben, 'undo')
 })
 
 it("a phone whose clock is a year ahead dates its version by the server's clock", async () => {

@@ -37,7 +37,9 @@ export class LookRow {
     this.#retry = button(words.retry, () => {})
     this.#restore.hidden = this.#retry.hidden = true
     // A closed tab would cut the restore off.
-    const close = button(words.close, () => (this.#restorer.isRestoring ? this.#showOutcome() : closeLook(key, look)))
+    const close = button(words.close, () =>
+      this.#restorer.isRestoring ? this.#showOutcome() : closeLook(key, look, this.#restorer.undoId),
+    )
     const facts = live('div', 'status', 'facts')
     facts.setAttribute('part', 'status')
     facts.append(element('p', 'status bad warning', words.looking(this.#time)), this.#note)

@@ -42,12 +42,30 @@ export function readLook(key: string): Look {
   return { id: '', at: 0, isNewTab: false }
 }
 
-/** Closes a tab that was opened for the look. Any other tab loads the real room. */
-export function closeLook(key: string, { isNewTab }: Look): void {
+/** Closes a tab that was opened for the look. Any other tab loads the real room, and gets `undoId` from `takeUndo`. */
+export function closeLook(key: string, { isNewTab }: Look, undoId: string | undefined): void {
   sessionStorage.removeItem(key)
+  // The mark has just made room for this.
+  if (undoId) sessionStorage.setItem(undoKeyOf(key), undoId)
   if (isNewTab) window.close()
   // A browser may refuse to close a tab.
   if (!window.closed) location.reload()
+}
+
+/** Returns the version that a restore has replaced during this tab's last look, once. */
+export function takeUndo(key: string): string | null {
+  try {
+    const id = sessionStorage.getItem(undoKeyOf(key))
+    sessionStorage.removeItem(undoKeyOf(key))
+    return id
+  } catch {
+    // A tab without that storage has had no look.
+    return null
+  }
+}
+
+function undoKeyOf(key: string): string {
+  return `${key}/undo`
 }
 
 /** An installed app would open a browser, which may have another storage, and has no way back. */

@@ -53,7 +53,7 @@ it('asks before an "Undo" only if that would end an edit, and keeps "Undo" after
   await until(() => ann.texts('button').includes('Undo'))
   const lock = await done(room.locks.acquire('day'))
   await ann.press('Undo')
-  await asks(question, editing)
+  await asks(english.undoQuestion, english.undoKeeps, editing)
   await ann.press('Cancel')
   expect(await dayOf(room)).toBe('Monday')
   await done(lock.release())

@@ -1,11 +1,11 @@
 /** A restore from the bar: the question, the outcome, "Try again" after a failure, and "Undo" after a success. */
-import { type Effects, effectsOf } from '../../versions/effects.js'
+import { digestIfAt, type Effects, effectsOf } from '../../versions/effects.js'
 import { button, element, fill } from '../bar/dom.js'
 import { notice } from '../bar/notice.js'
 import { type Context, explain, remark } from './context.js'
 import { questionOf } from './question.js'
 
-/** "Undo" is offered for this long, ms. Later it would take back other work too, without a question. */
+/** A panel that opens again offers "Undo" for this long, ms. */
 const undoFor = 600_000
 
 interface Restore {
@@ -14,21 +14,39 @@ interface Restore {
   readonly time: string | undefined
   /** The users whose edits the person has agreed to end. */
   readonly holders: readonly string[]
+  /** Of an "Undo" that has not asked yet: resolves with true if the room has not changed since the restore. */
+  readonly isUntouched?: () => Promise<boolean>
 }
 
 export class Restorer {
   /** Tells of the last restore. It outlasts a closed panel, so that "Undo" is still there. */
   readonly outcome: HTMLElement = element('div')
   isRestoring = false
+  /** The version that the last restore has replaced, until that is undone. */
+  undoId: string | undefined
   readonly #context: Context
   readonly #changed: () => void
+  readonly #isNotice: boolean
   /** When the outcome was told, ms since 1970. */
   #toldAt = 0
 
-  /** `changed` is called when a restore begins, when it ends, and when its outcome is taken back. */
-  constructor(context: Context, changed: () => void) {
+  /**
+   * `changed` is called when a restore begins, when it ends, and when its outcome is taken back. `isNotice`: the outcome
+   * lies over the app, so it has "OK".
+   */
+  constructor(context: Context, changed: () => void, isNotice = false) {
+    this.#isNotice = isNotice
     this.#context = context
     this.#changed = changed
+  }
+
+  /** Tells of another page's restore, which has replaced the version `id`. Its "Undo" always asks. */
+  tellOf(id: string, text: string): void {
+    if (this.isRestoring) return
+    const { words, barWords } = this.#context
+    const undo = (): void => void this.#run({ id, time: undefined, holders: [], isUntouched: async () => false })
+    const choices = [[words.ok, () => fill(this.outcome)] as const, [words.undo, undo] as const]
+    this.#tell(notice(barWords, { text, details: [element('p', '', words.replaced)], choices }))
   }
 
   /** For a panel that opens again. An outcome stays only while it is recent, and has a button. */
@@ -45,7 +63,7 @@ export class Restorer {
     const waiting = notice(barWords, { text: words.loading, choices: [toCancel] })
     fill(parent, waiting)
     const next = await this.#effectsOf(id).then(
-      (effects) => questionOf(context, effects, () => this.#run({ id, time, holders: effects.holders }), cancel),
+      (effects) => questionOf(context, effects, false, () => this.#run({ id, time, holders: effects.holders }), cancel),
       (error: unknown) => {
         const retry = [words.retry, () => this.ask(parent, id, time, cancel)] as const
         return notice(barWords, { text: explain(context, error), choices: [retry, toCancel] })
@@ -72,17 +90,29 @@ export class Restorer {
     this.#changed()
   }
 
-  /** Resolves with the outcome. That is the question if a further colleague edits by now, and "Cancel" brings `before` back. */
-  async #attempt({ id, time, holders }: Restore, before: readonly Node[]): Promise<HTMLElement> {
-    const { words, versions } = this.#context
+  /**
+   * Resolves with the outcome. That is the question if a further colleague edits by now, or if an "Undo" would take
+   * back later work. "Cancel" then brings `before` back.
+   */
+  async #attempt({ id, time, holders, isUntouched }: Restore, before: readonly Node[]): Promise<HTMLElement> {
+    const { room, words, versions } = this.#context
     const effects = await this.#effectsOf(id)
-    if (effects.holders.some((user) => !holders.includes(user))) {
+    if (effects.holders.some((user) => !holders.includes(user)) || (isUntouched && !(await isUntouched()))) {
       const confirm = (): void => void this.#run({ id, time, holders: effects.holders })
-      return questionOf(this.#context, effects, confirm, () => this.#cancel(before))
+      return questionOf(this.#context, effects, time === undefined, confirm, () => this.#cancel(before))
     }
     const replaced = await versions.restore(id)
-    if (time === undefined) return remark(words.undone)
-    const undo = button(words.undo, () => this.#run({ id: replaced, time: undefined, holders: [] }))
+    this.undoId = time === undefined ? undefined : replaced
+    const ok = this.#isNotice ? [[words.ok, () => fill(this.outcome)] as const] : undefined
+    if (time === undefined)
+      return ok ? notice(this.#context.barWords, { text: words.undone, choices: ok }) : remark(words.undone)
+    // Without a digest "Undo" asks.
+    const digestNow = (): Promise<string | undefined> => digestIfAt(room, versions, id).catch(() => undefined)
+    const digest = digestNow()
+    const isSame = async (): Promise<boolean> => (await digest) !== undefined && (await digest) === (await digestNow())
+    const undo = button(words.undo, () =>
+      this.#run({ id: replaced, time: undefined, holders: [], isUntouched: isSame }),
+    )
     return remark(words.restored(time), undo)
   }
 

@@ -1,0 +1,18 @@
+/** The bar tells of a restore from another tab or by a colleague, and offers "Undo". */
+import { followRestores } from '../../versions/news.js'
+import type { Context } from './context.js'
+import { takeUndo } from './look-tab.js'
+import { nameOf } from './question.js'
+import { Restorer } from './restorer.js'
+
+/** `slot` is among the bar's notices. `lookKey` is as for `start`. */
+export function showRestores(context: Context, slot: HTMLElement, lookKey: string): void {
+  const { room, words } = context
+  const restorer = new Restorer(context, () => {}, true)
+  slot.replaceChildren(restorer.outcome)
+  followRestores(room, ({ id, user }) =>
+    restorer.tellOf(id, user === room.user ? words.restoredByYou : words.restoredBy(nameOf(context, user))),
+  )
+  const undo = takeUndo(lookKey)
+  if (undo) restorer.tellOf(undo, words.restoredByYou)
+}

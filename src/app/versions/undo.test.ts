@@ -1,0 +1,106 @@
+/** A restore and its "Undo", as the other pages of the room see them. */
+import { expect, it } from 'vitest'
+import { Doc } from 'yjs'
+import { ComityProvider } from '../../yjs/index.js'
+import { planVisits, type TestWindow } from '../test-window.js'
+import { options, planVersions } from './test-versions.js'
+
+const question = 'Undo the restore? That also takes back all that people have changed since then.'
+const kept = 'The room as it is now stays in “Earlier versions”.'
+const newsOf = (subject: string) => [
+  `${subject} taken the room back to an earlier version.`,
+  'The work that this has replaced is in “Earlier versions”, as “Before a restore”.',
+]
+
+async function planUndos() {
+  const plan = planVersions(await planVisits())
+  const { until, done } = plan
+  plan.doubles.keepsDocuments = true
+  const ann = await plan.makeMistake()
+  const says = ({ texts }: TestWindow, where: string, lines: string[]) =>
+    until(() => texts(`${where} .notice p`).join() === lines.join()).catch(() =>
+      expect(texts(`${where} .notice p`)).toEqual(lines),
+    )
+  async function restore(): Promise<void> {
+    await plan.chooseAtGood(ann, 'Restore')
+    await plan.choose(ann, 'Restore for everyone')
+    await until(() => ann.texts('button').includes('Undo'))
+  }
+  /** Ann restores from a tab that looks at the version. */
+  async function restoreFromLook(sessionStorage: Storage) {
+    const tab = await plan.open('ann', ann.location.href, options, { sessionStorage })
+    await tab.press('Restore for everyone')
+    await plan.choose(tab, 'Restore for everyone', 1)
+    await until(() => tab.texts('button').includes('Undo'))
+    return tab
+  }
+  const day = async ({ room }: Pick<typeof ann, 'room'> = ann) => (await done(room.store.get('day')))?.value
+  const enterBen = () => plan.openAs('Ben', 'ben', ann.location.href, options)
+  return { ...plan, ann, says, restore, restoreFromLook, day, enterBen }
+}
+
+it.each(['text', 'key'])("asks before it erases a colleague's %s, and his bar tells him", async (kind) => {
+  const { ann, enterBen, restore, says, choose, until, done, day } = await planUndos()
+  const ben = await enterBen()
+  const text = new ComityProvider(ben.room, 'note', new Doc()).doc.getText()
+  const lines = ben.room.store.observeAll('line')
+  const hasLine = (): boolean => text.length + lines.current.size > 0
+  await restore()
+  await says(ben, '.notices', newsOf('Ann has'))
+  await ben.press('OK')
+  expect([ann.texts('.notices .notice'), ben.texts('.notices .notice')]).toEqual([[], []])
+
+  if (kind === 'key') await done(ben.room.store.set('line', 'His line'))
+  else text.insert(0, 'His line')
+  await ben.shows('Saved')
+  await ann.press('Undo')
+  await says(ann, '.panel', [question, kept])
+  await ann.press('Cancel')
+  expect([hasLine(), await day()]).toEqual([true, 'Monday'])
+  await ann.press('Undo')
+  await choose(ann, 'Undo for everyone')
+  await says(ben, '.notices', newsOf('Ann has'))
+  await until(() => !hasLine())
+  expect(await day()).toBe('Friday')
+
+  await ben.press('Undo')
+  await choose(ben, 'Undo for everyone')
+  await until(hasLine)
+})
+
+it('tells a colleague who was offline when he is back', async () => {
+  const { enterBen, restore, says, network } = await planUndos()
+  const ben = await enterBen()
+  network.goOffline('ben')
+  await network.advance(20_000)
+  await restore()
+  network.goOnline('ben')
+  await says(ben, '.notices', newsOf('Ann has'))
+})
+
+it('is in her own tab after a restore from a tab that looks', async () => {
+  const { ann, pressLook, restoreFromLook, says, choose, day } = await planUndos()
+  const tab = await restoreFromLook((await pressLook(ann)) as Storage)
+  await tab.close()
+  await says(ann, '.notices', newsOf('You have'))
+  await ann.press('Undo')
+  await says(ann, '.notices', [question, kept])
+  await ann.press('Cancel')
+  await ann.press('Undo')
+  await choose(ann, 'Undo for everyone')
+  await says(ann, '.notices', ['The restore is undone.'])
+  expect(await day()).toBe('Friday')
+  await ann.press('OK')
+  expect(ann.texts('.notices .notice')).toEqual([])
+})
+
+it('is there after "Close" if she has looked in her only tab', async () => {
+  const { ann, pressLook, restoreFromLook, says, open } = await planUndos()
+  await pressLook(ann, { opensTabs: false })
+  await ann.close()
+  const { sessionStorage } = ann
+  const tab = await restoreFromLook(sessionStorage)
+  await tab.press('Close')
+  await tab.close()
+  await says(await open('ann', ann.location.href, options, { sessionStorage }), '.notices', newsOf('You have'))
+})
