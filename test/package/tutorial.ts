@@ -197,8 +197,12 @@ async function inviteLater({ a, b }: Desk, url: string): Promise<void> {
 /** The page has no QR code at 127.0.0.1, so this one gets there by a name. */
 async function showsCode(page: Page, url: string): Promise<void> {
   await makeRoom(page, url.replace('127.0.0.1', 'laptop.localhost'))
-  const code = (await page.getByRole('img').getAttribute('src')) ?? ''
-  expect(decodeURIComponent(code)).toContain(encodeQR(page.url(), 'svg', { border: 4 }))
+  const code = async () => decodeURIComponent((await page.getByRole('img').getAttribute('src')) ?? '')
+  expect(await code()).toContain(encodeQR(page.url(), 'svg', { border: 4 }))
+  await expect(statusOf(page)).toHaveText('Saved')
+  for (const name of ['Menu', 'Replace the link', 'Replace it']) await press(page, name)
+  await page.getByText('This is the new link.').waitFor()
+  await expect.poll(code).toContain(encodeQR(page.url(), 'svg', { border: 4 }))
   await page.close()
 }
 

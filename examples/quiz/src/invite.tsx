@@ -1,6 +1,6 @@
 /** The invite link as a QR code. The bar has it as text. */
-import { inviteLink } from 'comity/app'
-import { useRoom } from 'comity/react'
+import { observeInviteLink } from 'comity/app'
+import { useObservable, useRoom } from 'comity/react'
 import { encodeQR } from 'qr'
 import { type ReactNode, useMemo } from 'react'
 
@@ -8,7 +8,7 @@ import { type ReactNode, useMemo } from 'react'
 const quietZone = 4
 
 export function Invite(): ReactNode {
-  const link = inviteLink(useRoom())
+  const link = useObservable(observeInviteLink(useRoom()))
   const code = useMemo(() => encodeURIComponent(encodeQR(link, 'svg', { border: quietZone, ecc: 'low' })), [link])
   return (
     <section className="card invite">

@@ -1,5 +1,5 @@
 import type { Room } from 'comity'
-import { observePeople, openRoom } from 'comity/app'
+import { observeInviteLink, observePeople, openRoom } from 'comity/app'
 import { invitePhone } from './invite.ts'
 import { describeMicrophone } from './microphone.ts'
 import { showNote } from './note.ts'
@@ -39,8 +39,8 @@ function showMicrophone(room: Room): void {
   }
 }
 
-function showInvite(room: Room): void {
-  const { hint, code } = invitePhone(room)
+function showInvite(link: string): void {
+  const { hint, code } = invitePhone(link)
   element('hint').textContent = hint
   if (code) Object.assign(element('code'), { src: `data:image/svg+xml,${code}`, hidden: false })
   element('meeting').textContent = meeting.description
@@ -55,4 +55,4 @@ const room = await openRoom(name, { askName: true })
 main.append((document.querySelector('template') as HTMLTemplateElement).content)
 showNote(room, element('note'))
 showMicrophone(room)
-showInvite(room)
+observeInviteLink(room).subscribe(showInvite)

@@ -1,4 +1,4 @@
-import { observePeople } from 'comity/app'
+import { observeInviteLink, observePeople } from 'comity/app'
 import { useLock, useObservable, useRoom } from 'comity/react'
 import { type ReactNode, useEffect, useRef, useState } from 'react'
 import { invitePhone } from './invite.ts'
@@ -55,7 +55,7 @@ function Microphone(): ReactNode {
 }
 
 function Invite(): ReactNode {
-  const { hint, code } = invitePhone(useRoom())
+  const { hint, code } = invitePhone(useObservable(observeInviteLink(useRoom())))
   return (
     <section>
       <h2>Join by phone</h2>
