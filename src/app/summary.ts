@@ -131,6 +131,8 @@ function causeOf(
   if (!isOffline && error instanceof MailboxError && error.reason === 'unreachable') return 'noServer'
   if (why && isReady) return 'actionWaits'
   if (isOffline) return 'offline'
+  // The page is about to go on with another pass, or to say that its link was replaced.
+  if (error && openedOf(room)?.door?.explains(error)) return 'connecting'
   if (failure && !isReady) return 'searching'
   if (why?.reason === 'no-quorum') return 'noQuorum'
   if (why?.reason === 'no-member') return 'noMember'

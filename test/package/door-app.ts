@@ -16,7 +16,7 @@ export const expect = patient.configure({ timeout: 30_000 })
 
 const bodyOf = (page: string, text: string): string => blockOf(page, text).text.replace(/^import .*/gm, '')
 
-/** With `?boards` it opens its room by `roomsOf`. */
+/** With `?boards` it opens its room by `roomsOf`, and with `?ready` it waits for the other members. */
 const main = () => `
 import { editKey } from 'comity'
 import * as app from 'comity/app'
@@ -25,6 +25,7 @@ import { keepVersions } from 'comity/versions'
 
 const query = new URLSearchParams(location.search)
 const options = { server: query.get('server'), askName: true, versions: true }
+if (query.has('ready')) options.until = 'ready'
 const rooms = query.has('boards') && app.roomsOf('notes', { ...options, link: (invite) => location.search + '#' + invite })
 if (rooms) addEventListener('hashchange', () => location.reload())
 if (rooms && !location.hash) history.replaceState(null, '', (await rooms.create()).link)
@@ -97,6 +98,7 @@ export function serveDoorApp() {
       open,
       enter,
       newBrowser: served.newBrowser,
+      startBrowser: served.startBrowser,
       /** The size of each file on the server's disk, but for its notes on use and attendance. */
       sizes: () =>
         readdirSync(directory, { recursive: true, encoding: 'utf8' })

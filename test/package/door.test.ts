@@ -1,9 +1,11 @@
 /** A replaced link and a deleted room, in Chromium with the installed package. */
+import process from 'node:process'
 import type { Page } from '@playwright/test'
 import { it } from 'vitest'
 import type * as entry from '../../src/app/index.js'
 import type { Room } from '../../src/index.js'
 import type { Versions } from '../../src/versions/index.js'
+import { stoppable } from '../browser/stoppable.js'
 import { statusOf } from './bar.js'
 import { askToReplace, expect, newLinkOf, paste, press, replaceLink, saved, serveDoorApp } from './door-app.js'
 
@@ -43,6 +45,95 @@ it('a replaced link keeps content, names, seats and versions, and the old one sa
   const fromChat = await open(link, ann.context())
   await saved(fromChat)
   await expect(fromChat).toHaveURL(second)
+
+  // So does one that his browser has never had, also in an app that waits for the room.
+  const tablet = await open(second)
+  await press(tablet, 'I am Ann')
+  await saved(tablet)
+  await tablet.goto('about:blank')
+  const waiting = (url: string): string => url.replace('#', '&ready#')
+  await tablet.goto(waiting(link))
+  await hasTitle(tablet, 'Later plans')
+  await saved(tablet)
+  await expect(tablet).toHaveURL(waiting(second))
+})
+
+it('she gets the new link after a lost answer, however often she has pressed', async () => {
+  const { ann, first, open } = await begin()
+  const links = [first]
+  for (const presses of [1, 2, 8]) {
+    let asked = 0
+    await askToReplace(ann)
+    await ann.route(/comity-mailbox/, async (route) => {
+      if (isPassRequest(route.request().postData()) && ++asked === 1) await route.fetch()
+      await route.abort()
+    })
+    for (let i = 1; i <= presses; i += 1) {
+      await press(ann, 'Replace it')
+      await expect.poll(() => asked).toBe(i)
+      await expect(ann.getByRole('alert').filter({ hasText: 'The server does not answer' })).toBeVisible()
+    }
+    await ann.unrouteAll()
+    const link = await newLinkOf(ann)
+    expect(links).not.toContain(link)
+    await expect(ann).toHaveURL(link)
+    links.push(link)
+  }
+  await isTold(await open(links.at(-2) as string))
+  const phone = await open(links.at(-1) as string)
+  await press(phone, 'I am Ann')
+  await hasTitle(phone, 'Plans')
+})
+
+it.skipIf(process.platform === 'win32')('a killed browser keeps its new link, until she removes the room', async () => {
+  const { first, enter, open, startBrowser } = await begin()
+  const context = await startBrowser('killed')
+  const browser = await stoppable(context)
+  const link = await replaceLink(await enter('Ben', first, context))
+  await browser.kill()
+
+  const ben = await open(first, await startBrowser('killed'))
+  await expect(ben).toHaveURL(link)
+  await hasTitle(ben, 'Plans')
+  await saved(ben)
+
+  await ben.evaluate(() => app.forgetRoom(room, { acceptDataLoss: true }))
+  await expect(ben.evaluate(() => app.replaceLink(room))).rejects.toThrow('RoomLeftError')
+  await ben.goto('about:blank')
+  await ben.goto(first)
+  await isTold(ben)
+})
+
+it('her status has no error while she waits for the answer, and the observable link follows', async () => {
+  const { ann } = await begin()
+  let answer = (): void => {}
+  const answered = new Promise<void>((resolve) => (answer = resolve))
+  const changed = new Promise<void>((resolve) =>
+    ann.route(/comity-mailbox/, async (route) => {
+      if (!isPassRequest(route.request().postData())) return route.continue()
+      const response = await route.fetch()
+      resolve()
+      await answered
+      await route.fulfill({ response })
+    }),
+  )
+  const texts = await ann.evaluateHandle(() => {
+    const seen: string[] = []
+    app.observeSummary(room).subscribe(({ text }) => seen.push(text))
+    return seen
+  })
+  await askToReplace(ann)
+  await press(ann, 'Replace it')
+  await changed
+  await ann.getByLabel('Title').fill('Later plans')
+  await ann.waitForFunction(() => Reflect.get(app.observeSummary(room).current.error ?? {}, 'reason') === 'denied')
+  await expect(statusOf(ann)).toContainText('Connecting…')
+  await ann.evaluate(() => void app.observeInviteLink(room).subscribe((link) => (document.title = link)))
+  await expect(ann).toHaveTitle(ann.url())
+  answer()
+  await expect(ann).toHaveTitle(await newLinkOf(ann))
+  await saved(ann)
+  expect((await texts.jsonValue()).join()).not.toMatch(/Absent people|lost a copy|error/)
 })
 
 it.each(['obeys', 'ignores'])('a page that %s its refusal gets no later write, and loses its lock', async (kind) => {
@@ -82,7 +173,9 @@ it.each(['', '&boards'])('an offline member is told, and his work arrives with t
   await expect(statusOf(ben)).toContainText('This link was replaced')
   await paste(ben, first)
   await isTold(ben, 'That link no longer works.')
-  await paste(ben, `Here it is:\n> ${link.slice(0, -20)}\n> ${link.slice(-20)}.`)
+  await paste(ben, link.slice(0, -5))
+  await isTold(ben, 'This invite link is incomplete.')
+  await paste(ben, `Here it is:\n> ${link.slice(0, -33)}–${link.slice(-32, -20)}\n> ${link.slice(-20)}.`)
   await expect(ann.getByLabel('Text')).toHaveValue('Written on the train')
   await expect(ben.getByText('Seat 2 of 2')).toBeVisible()
   await saved(ben)

@@ -8,11 +8,15 @@ import { testChromium } from '../chromium.js'
 import { ours, Project } from '../tools/project.js'
 import { makePlainApp } from './plain-app.js'
 
+const launchOptions = () => ({ executablePath: testChromium(), args: [...chromiumArgs] })
+
 export interface ServedApp {
   /** Known once the tests run. */
   url: string
   /** A browser with a storage of its own, for one test. Its pages may have no uncaught error. */
   newBrowser(options?: BrowserContextOptions): Promise<BrowserContext>
+  /** Starts a Chromium of its own on that profile, for one test. */
+  startBrowser(profile: string): Promise<BrowserContext>
 }
 
 /** Builds what `write` has put into a plain project, and serves it as the manual's page on deploys does. */
@@ -32,6 +36,12 @@ export function serveApp(write: (app: Project) => void): ServedApp {
       })
       return context
     },
+    async startBrowser(profile) {
+      const context = await chromium.launchPersistentContext(join(app.folder, 'profiles', profile), launchOptions())
+      context.setDefaultTimeout(60_000)
+      onTestFinished(() => context.close())
+      return context
+    },
   }
   beforeAll(async () => {
     app = new Project()
@@ -42,7 +52,7 @@ export function serveApp(write: (app: Project) => void): ServedApp {
     const serve = ['serve', 'dist', '--http', '--host', '127.0.0.1', '--port', port]
     const program = join(app.folder, 'node_modules/comity/dist/command/bin.js')
     served.url = await app.start(program, serve, `http://127.0.0.1:${port}/`)
-    browser = await chromium.launch({ executablePath: testChromium(), args: [...chromiumArgs] })
+    browser = await chromium.launch(launchOptions())
   })
   afterAll(async () => {
     await browser?.close()
