@@ -301,7 +301,12 @@ describe('[M7] a server that keeps rooms', () => {
     const { server, visit, allClosed } = await serve({ limits: { lingerMs: 1 } })
     const heard = vi.fn()
     const room = await visit('minutes', { create: false, until: 'local', onWaiting: heard })
-    await hurry(vi.waitFor(() => expect(heard).toHaveBeenCalledWith({ reason: 'no-member', missing: [] }), patiently))
+    await hurry(
+      vi.waitFor(
+        () => expect(heard).toHaveBeenCalledWith(expect.objectContaining({ reason: 'no-member', missing: [] })),
+        patiently,
+      ),
+    )
     await room.leave()
     await allClosed()
     expect(server.metrics()).toMatchObject({ keptRooms: 0, registrations: 0 })

@@ -15,7 +15,7 @@ async function look(story: RecipeStory, { page: { room } }: SimTab, words?: Part
   const window = openWindow('/', () => story.pass(3_000))
   const end = new AbortController()
   onTestFinished(() => end.abort())
-  const bar = new Bar(room.name, checkOptions({ server: false, words }), undefined, end.signal)
+  const bar = new Bar(room.name, checkOptions({ server: false, secret: 'of the app', words }), undefined, end.signal)
   bar.follow(room)
   bar.open({ room, address: '', changePerson: async () => true })
   await story.pass(500)
