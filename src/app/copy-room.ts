@@ -2,10 +2,21 @@
 import { peerOf } from '../client/entry-peer.js'
 import type { JoinOptions } from '../client/options.js'
 import { createSecret, roomAddress } from '../client/secret.js'
+import type { AnyRoom } from './opened.js'
 import { type Page, quietly } from './page.js'
 import { storeUser } from './person.js'
 import { type KnownRoom, remember } from './rooms.js'
+import { observeSummary } from './summary.js'
 import { keepText } from './texts.js'
+
+/** Gets why the copy waits, or null. */
+export type OnWait = (why: 'offline' | 'noServer' | null) => void
+
+interface Copying {
+  /** The handle that has ended. It may have documents that are only in memory. */
+  readonly ended?: AnyRoom
+  readonly onwait: OnWait
+}
 
 /** `options` are those of the old room, which has ended in this page and stays on its disk. Resolves with the new secret. */
 export async function copyRoom(
@@ -13,14 +24,30 @@ export async function copyRoom(
   name: string,
   known: KnownRoom,
   options: JoinOptions<never>,
+  { ended, onwait }: Copying = { onwait() {} },
 ): Promise<string> {
-  const old = await page.join(name, { ...options, ...quietly })
+  async function join(more?: JoinOptions<never>): Promise<AnyRoom> {
+    const room = await page.join<unknown, unknown>(name, { ...options, ...quietly, ...more })
+    observeSummary(room).subscribe(({ cause }) => {
+      if (!cause || cause === 'connecting') onwait(null)
+      else if (globalThis.navigator?.onLine === false) onwait('offline')
+      else onwait(cause === 'noServer' || cause === 'actionWaits' ? 'noServer' : null)
+    })
+    return room
+  }
+  const old = await join()
   const backup = await Promise.resolve(peerOf(old).mailbox?.whenAdopted())
     .then(() => old.export({ consistency: 'local' }))
     .finally(() => old.leave())
   const secret = await createSecret(name)
-  const copy = await page.join(name, { ...options, ...quietly, secret, create: true })
-  await copy.import(backup).finally(() => copy.leave())
+  const copy = await join({ secret, create: true })
+  try {
+    await copy.import(backup)
+    for (const one of (ended && peerOf(ended).documents.mailbox?.all()) ?? [])
+      await peerOf(copy).documents.merge(one.name, one.updates)
+  } finally {
+    await copy.leave()
+  }
   storeUser(await roomAddress(name, secret), copy.user, keepText)
   remember(name, { secret, title: known.title, isOwn: true, openedAt: Date.now() })
   return secret

@@ -1,7 +1,8 @@
 /** What the bar shows of a room's door: the menu's two entries, and why a link no longer works. */
+import type { OnWait } from '../copy-room.js'
 import type { Door, Verdict } from '../door.js'
 import type { Words } from '../words.js'
-import { button, element, fill } from './dom.js'
+import { button, element, fill, live, setText } from './dom.js'
 import { notice, type Question } from './notice.js'
 
 /** Empty, and so hidden, until the server has said that it has passes. */
@@ -34,7 +35,7 @@ export interface WaysOn {
   /** Takes the new link. */
   readonly form: HTMLElement
   /** Undefined in a browser that has never had the room. */
-  readonly copy: (() => Promise<unknown>) | undefined
+  readonly copy: ((onwait: OnWait) => Promise<unknown>) | undefined
   newRoom(): Promise<unknown>
 }
 
@@ -42,10 +43,19 @@ export function shutQuestion(words: Words, verdict: Verdict, { form, copy, newRo
   const isReplaced = verdict === 'replaced'
   const sentences = isReplaced ? [words.replaced, words.askForLink] : [words.roomDeleted]
   const kept = copy ? [isReplaced ? words.workWaits : words.copyStays] : []
+  const wait = live('p', 'status', 'warning')
+  const onwait: OnWait = (why) => setText(wait, why ? words.copyWaits(words[why]) : '')
+  let copying: Promise<unknown> | undefined
+  /** She may put the question aside during the wait, and press again. */
+  const copyOnce = (): unknown =>
+    (copying ??= copy?.(onwait).finally(() => {
+      copying = undefined
+      onwait(null)
+    }))
   return {
     title: sentences[0] as string,
     text: [...sentences.slice(1), ...kept].join(' '),
-    details: isReplaced ? [form] : [],
-    choices: [...(copy ? [[words.copyRoom, copy] as const] : []), [words.newRoom, newRoom]],
+    details: isReplaced ? [form, wait] : [wait],
+    choices: [...(copy ? [[words.copyRoom, copyOnce] as const] : []), [words.newRoom, newRoom]],
   }
 }
