@@ -107,3 +107,17 @@ it("a reload at an id of the app opens the tab's room", async () => {
   const { location } = await open('ann', '/#507f1f77bcf86cd799439011', {}, { sessionStorage })
   expect([location.hash, (await listRooms('trip')).length]).toEqual(['#507f1f77bcf86cd799439011', 1])
 })
+
+it('has its own link again after the person has stayed at "Leave site?", and lets her pick that room again', async () => {
+  const { setAnchor, dispatch, pause, location } = follow()
+  location.reload.mockImplementation(() => {
+    const asking = new Event('beforeunload', { cancelable: true })
+    dispatch(asking)
+    asking.preventDefault()
+  })
+  for (const reloads of [1, 2]) {
+    setAnchor(`#invite=${other}`)
+    await pause()
+    expect([location.hash, location.reload.mock.calls.length]).toEqual([`#invite=${own}`, reloads])
+  }
+})

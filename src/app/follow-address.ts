@@ -6,6 +6,9 @@ import { isSecretOf } from './rooms.js'
 /** How long a changed address is left alone, ms. An app that leaves its room with its route does so meanwhile. */
 const pause = 200
 
+/** A page that still runs this long after the answer to "Leave site?" stays, ms. */
+const staysAfter = 1_000
+
 /** The event `currententrychange` of the Navigation API. */
 interface EntryChange extends Event {
   readonly navigationType: string | null
@@ -73,6 +76,20 @@ export class AddressFollower {
     this.lookSoon()
   }
 
+  /** No event tells that the person has stayed. A timer does not run while the browser asks her. */
+  readonly #unloading = (event: BeforeUnloadEvent): void => {
+    const href = this.#reloadedFor
+    const stay = (): void => {
+      if (this.#signal.aborted || this.#location.href !== href || !this.#secret) return
+      this.#reloadedFor = undefined
+      this.#write()
+    }
+    setTimeout(() => {
+      const wasAsked = event.defaultPrevented || (typeof event.returnValue === 'string' && event.returnValue !== '')
+      if (wasAsked) setTimeout(stay, staysAfter)
+    })
+  }
+
   #changed({ navigationType, from }: EntryChange): void {
     if (navigationType === 'push') this.#askedFor = this.#location.href
     // Before it adds an entry, Vue Router writes its own idea of the present one. Back has to find the link there.
@@ -124,6 +141,7 @@ export class AddressFollower {
   #reloadAt(href: string): void {
     if (this.#signal.aborted || this.#location.href !== href || href === this.#reloadedFor) return
     this.#reloadedFor = href
+    addEventListener('beforeunload', this.#unloading, { once: true })
     this.#location.reload()
   }
 }
