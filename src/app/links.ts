@@ -1,7 +1,7 @@
 /** The forms of an invite link. An anchor is what follows the `#`, which a browser sends to no server. */
 import { formatInvite, invitesIn, manyDigits } from './invite.js'
 import { inviteOf } from './passes.js'
-import { cleanSecret, isSecretOf } from './rooms.js'
+import { cleanSecret, isSecretOf, type KnownRoom } from './rooms.js'
 
 /** True for the anchor of a hash router. */
 export function isRoute(anchor: string): boolean {
@@ -33,9 +33,14 @@ export function lacksInvite(anchor: string): boolean {
   return anchor === '' || (isRoute(anchor) && secretInAnchor(anchor) === undefined)
 }
 
+/** As `inviteOf`. A room of the list has its pass at hand, which saves a search of the storage. */
+export function inviteTo(room: string | KnownRoom): string {
+  return typeof room === 'string' ? inviteOf(room) : formatInvite({ secret: room.secret, pass: room.passes?.[0] ?? '' })
+}
+
 /** The page's address with that secret and its pass. A hash router's route stays, with its query and its own anchor. */
-export function linkTo(secret: string, { hash, href }: Pick<URL, 'hash' | 'href'> = location): string {
-  const [anchor, invite] = [hash.slice(1), inviteOf(secret)]
+export function linkTo(room: string | KnownRoom, { hash, href }: Pick<URL, 'hash' | 'href'> = location): string {
+  const [anchor, invite] = [hash.slice(1), inviteTo(room)]
   if (!isRoute(anchor)) return new URL(`#invite=${invite}`, href).href
   const present = new RegExp(`([/?&#]|%\\w\\w)invite(=|%3D)${manyDigits}[^&#]*`, 'gi')
   const route = isTakenForRoute(anchor) ? '/' : anchor.replace(present, '')

@@ -1,6 +1,7 @@
 import type { Door } from './door.js'
 import type { OtherRooms } from './other-rooms.js'
 import type { Removal } from './removal.js'
+import type { KnownRoom } from './rooms.js'
 
 /** What a visit and its bar know of this browser's list of rooms. An app that passes `secret` has none. */
 export interface Listing {
@@ -8,7 +9,7 @@ export interface Listing {
   /** The secret of the visit's room. Undefined until that is chosen, and for a link that was cut off. */
   present(): string | undefined
   /** The whole address of that room, with the pass that follows its secret, or else with this browser's. */
-  linkTo(secret: string): string
+  linkTo(room: string | KnownRoom): string
   /** Undefined if the visit's room can have no pass. */
   door(): Door | undefined
   /** Takes the visit's room off this browser, and ends the visit. */

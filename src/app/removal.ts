@@ -6,10 +6,12 @@ import { forget } from '../client/join.js'
 import { roomAddress } from '../client/secret.js'
 import { UnsentWorkError } from '../client/unsent-work-error.js'
 import { observeSaving } from '../mailbox/index.js'
+import { guardHistory, noteRemoved } from './history.js'
 import type { AnyRoom } from './opened.js'
 import type { Opening } from './options.js'
 import { findRoom, tellOfList } from './rooms.js'
 import { dropHeld } from './texts.js'
+import { stateOfWork } from './work.js'
 
 /** How `forget` treats unsent work. */
 export type Removal = { ifSaved: true } | { acceptDataLoss: true }
@@ -27,14 +29,16 @@ export async function forgetAll(
   forgetUser(await roomAddress(name, secret), Boolean(opening?.askName) && user === undefined)
 }
 
-/** From now on `forget` also reaches the texts that only this page holds, and its lists of rooms. */
+/** From now on `forget` also reaches the texts that only this page holds, its lists of rooms and the tab's history. */
 export function followForget(): void {
   forgetListeners.add(afterForget)
+  guardHistory()
 }
 
 function afterForget(secret: string, address: string): void {
   if (findRoom(secret)) leaveLink(secret)
   for (const part of [secret, address, lastNameKey]) dropHeld(part)
+  noteRemoved(secret)
   tellOfList()
 }
 
@@ -54,5 +58,5 @@ export async function checkRemovable(room: AnyRoom, how: Removal): Promise<void>
   if ('acceptDataLoss' in how) return
   const saving = observeSaving(room)
   for await (const { state, error } of saving) if (state === 'saved' || state === 'local' || error) break
-  if (saving.current.state !== 'saved' || !peerOf(room).mailbox) throw new UnsentWorkError("wait for 'saved'")
+  if (stateOfWork(room) !== 'saved' || !peerOf(room).mailbox) throw new UnsentWorkError("wait for 'saved'")
 }

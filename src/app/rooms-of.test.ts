@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { createSecret, forget, RoomAuthError, UnsentWorkError } from '../index.js'
 import { inviteLink, nameRoom, type RoomsOptions, roomsOf } from './index.js'
 import { blockedStorage, planVisits, type Storages } from './test-window.js'
@@ -258,4 +258,33 @@ it('`forget` takes a room off the list', async () => {
   await done(room.leave())
   await done(forget('trip', { secret: invite, ifSaved: true }))
   await until(() => ann.rooms.current.length === 0)
+})
+
+it('reads the storage as often for a title and for the menu with 50 rooms as with 5', async () => {
+  const { visit, done, until, storageOf } = await planBoards()
+  async function countScans(size: number): Promise<number[]> {
+    const [storage, scans] = [storageOf(`ann${size}`), { count: 0 }]
+    for (let openedAt = 1; openedAt < size; openedAt++) {
+      const secret = await createSecret('trip')
+      storage.setItem(`trip/${secret}`, JSON.stringify({ secret, title: 'Old', isOwn: true, openedAt }))
+    }
+    const ownKeys = (target: Storage) => {
+      scans.count += 1
+      return Reflect.ownKeys(target)
+    }
+    const get = (target: Storage, key: string) => target[key]?.bind?.(target)
+    const ann = await visit(`ann${size}`, { server: false }, { localStorage: new Proxy(storage, { ownKeys, get }) })
+    const { room } = await ann.openNew()
+    await vi.waitFor(() => expect(ann.rooms.current).toHaveLength(size), 30_000)
+    scans.count = 0
+    nameRoom(room, 'Rome')
+    for await (const [latest] of ann.rooms) if (latest?.title === 'Rome') break
+    const forTitle = scans.count
+    await ann.press('Menu')
+    await until(() => ann.texts('li').length === size)
+    await done(room.leave())
+    return [forTitle, scans.count - forTitle]
+  }
+  const few = await countScans(5)
+  expect(await countScans(50)).toEqual(few)
 })

@@ -1,4 +1,5 @@
 /** Leads to the room of a pasted link. An installed app has no address bar. */
+import { allowLink } from '../history.js'
 import { secretInText } from '../links.js'
 import type { Words } from '../words.js'
 import { element, field, live } from './dom.js'
@@ -6,6 +7,7 @@ import { attempt } from './notice.js'
 
 /** A link that differs only in its anchor loads nothing. `AddressFollower` takes that, or the app's router. */
 export function go(link: string): void {
+  allowLink(link)
   if (location.href === link) location.reload()
   else location.href = link
 }

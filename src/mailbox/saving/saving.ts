@@ -48,6 +48,8 @@ export interface BoxRoute {
 
 export class Saving {
   readonly status: ObservableValue<SavingStatus> = new ObservableValue<SavingStatus>({ state: 'loading' })
+  /** True if a server has confirmed all of this browser's work, also at an earlier visit. */
+  readonly hasSentAll: ObservableValue<boolean> = new ObservableValue(false)
   readonly marks: Marks
   readonly #peer: EntryPeer
   readonly #box: BoxRoute | undefined
@@ -151,6 +153,9 @@ export class Saving {
     )
       this.#lookLater()
     if (!connection.ended && next.state !== 'local') this.marks.askOthers()
+    const hasSentAll =
+      next.state === 'saved' || (next.state === 'local' && this.#isSent(hasWork) && !this.#whyWaiting())
+    if (hasSentAll !== this.hasSentAll.current) this.hasSentAll.set(hasSentAll)
     if (next.state !== current.state || next.error?.message !== current.error?.message) this.status.set(next)
     if (connection.ended) this.status.end()
   }
@@ -215,7 +220,7 @@ export class Saving {
     const isInMemory = isWriting || isInOtherTab || hasNoDisk || (hasWork && (this.#hasVolatile || !marks.isStored))
     if (!server) return { state: isInMemory ? 'saving' : 'local' }
     const { stage, loss } = server
-    const isSent = !hasWork && !this.#earlier.isDue && marks.others.length === 0
+    const isSent = this.#isSent(hasWork)
     // An action of an open game is stored too while it is on its way, so this looks only after all else has gone out.
     const waiting = stage === 'confirmed' && (isSent || isWithholding) ? this.#whyWaiting() : undefined
     if (stage === 'confirmed' && isSent && !waiting) return { state: 'saved', ...(loss && { error: loss }) }
@@ -223,6 +228,10 @@ export class Saving {
     if (error) return { state: isInMemory ? 'saving' : 'local', error: marks.error ?? error }
     const isLoading = !hasWork && (stage === 'loading' || !marks.isRead)
     return { state: isLoading ? 'loading' : 'saving', ...(loss && { error: loss }) }
+  }
+
+  #isSent(hasWork: boolean): boolean {
+    return !hasWork && !this.#earlier.isDue && this.marks.others.length === 0
   }
 
   #whyWaiting(): ComityError | undefined {
