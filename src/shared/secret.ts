@@ -61,6 +61,6 @@ async function hkdf(key: Uint8Array, salt: string, info: string, bytes: number):
   return new Uint8Array(await crypto.subtle.deriveBits(algorithm, imported, bytes * 8))
 }
 
-function hexOf(bytes: Uint8Array): string {
+export function hexOf(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
 }

@@ -8,8 +8,8 @@ import { askForPass } from '../../src/mailbox/storage/pass.js'
 import { roomAddress, visit } from '../../src/node/index.js'
 import { startRelay } from '../../src/nostr/test-relay.js'
 import { newSecret } from '../../src/shared/secret.js'
+import { proofOf } from '../../src/shared/secret-proof.js'
 import { createSignalingServer, type SignalingServer } from '../../src/signaling/index.js'
-import { proofOf } from '../../src/signaling/secret-proof.js'
 import { launchFirefox } from './firefox.js'
 import { test as base, expect, Tab, until } from './kit.js'
 import type { Meeting } from './pages/guests.js'
@@ -113,7 +113,7 @@ test("[U5] a member with a replaced link serves guests, who cannot lock the gues
       room: await roomAddress('minutes', stage.secret),
       token: '',
       next: pass,
-      proof: proofOf('minutes', stage.secret),
+      proof: await proofOf('minutes', stage.secret),
     }),
   ).toBe('fits')
   const ann = await stage.member({ signaling: url, pass })

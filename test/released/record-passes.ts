@@ -15,7 +15,7 @@ import type * as Rooms from '../../src/app/rooms.js'
 import type { roomAddress } from '../../src/client/secret.js'
 import type { mailbox } from '../../src/mailbox/index.js'
 import type { askForPass } from '../../src/mailbox/storage/pass.js'
-import { addressProvedBy, proofOf } from '../../src/signaling/secret-proof.js'
+import { addressProvedBy, proofOf } from '../../src/shared/secret-proof.js'
 import type { ServerCode } from './mailbox-code.js'
 import type { Texts } from './record-app.js'
 import { copyOf, openObjectStorage, packDirectory, put } from './stored-boxes.js'
@@ -85,7 +85,13 @@ const [pass = '', earlier = ''] = code.findRoom(known.secret)?.passes ?? []
 const storage = openObjectStorage(database)
 const { url } = startWorker(code, storage, { revocable: true })
 await fill(url)
-await code.askForPass({ url, room: rooms.replaced, token: '', next: earlier, proof: proofOf('trip', known.secret) })
+await code.askForPass({
+  url,
+  room: rooms.replaced,
+  token: '',
+  next: earlier,
+  proof: await proofOf('trip', known.secret),
+})
 await code.askForPass({ url, room: rooms.replaced, token: earlier, next: pass })
 storage.close()
 

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { askForPass, type PassState } from '../../mailbox/storage/pass.js'
 import type { MailboxStorage } from '../../shared/mailbox.js'
-import { addressProvedBy } from '../secret-proof.js'
+import { addressProvedBy } from '../../shared/secret-proof.js'
 import { createSignalingServer, type SignalingServer, type SignalingServerOptions } from '../server/server.js'
 import type { BoxStore, Sha256 } from './store.js'
 
