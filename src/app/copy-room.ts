@@ -24,7 +24,7 @@ export async function copyRoom(
   name: string,
   known: KnownRoom,
   options: JoinOptions<never>,
-  { ended, onwait }: Copying = { onwait() {} },
+  { ended, onwait }: Copying,
 ): Promise<string> {
   async function join(more?: JoinOptions<never>): Promise<AnyRoom> {
     const room = await page.join<unknown, unknown>(name, { ...options, ...quietly, ...more })

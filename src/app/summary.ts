@@ -7,6 +7,7 @@ import type { Room } from '../client/room.js'
 import { MailboxError, observeSaving, type SavingStatus } from '../mailbox/index.js'
 import { type AnyRoom, openedOf } from './opened.js'
 import { english, type Words } from './words.js'
+import { followWork, stateOfWork } from './work.js'
 
 /** Why a page waits, or why its work is not saved. Each is also the key of its text in `Words`. */
 export type Cause =
@@ -27,7 +28,7 @@ export type Cause =
 export interface Summary {
   /** The whole line, such as "Only on this device · You are offline". */
   readonly text: string
-  /** Where this browser's work is, as `observeSaving` tells it. */
+  /** Where this browser's work is, as `observeSaving` tells it. Work that was saved before an outage stays `saved`. */
   readonly state: SavingStatus['state']
   /** The most urgent cause, or null if nothing is in the way. */
   readonly cause: Cause | null
@@ -64,14 +65,14 @@ function follow(room: AnyRoom): Observable<Summary> {
     // A ready room has a reason only while a call waits for the mailbox or for signaling.
     if (room.status === 'ready' && !connection.calls.gate?.isWaiting) why = undefined
     const next = read()
-    if (next.text !== summary.current.text || next.state !== summary.current.state) summary.set(next)
+    if (!isSame(next, summary.current)) summary.set(next)
   }
 
   const stopListening = waiting.listen((reason) => {
     why = reason
     update()
   }, update)
-  saving.subscribe(update, end)
+  followWork(room, update, end)
   room.members.subscribe(update)
   for (const type of ['online', 'offline']) globalThis.addEventListener?.(type, update, { signal: end.signal })
   // With dead relays, the reason says only that no member is found. This event names the cause.
@@ -89,6 +90,12 @@ function follow(room: AnyRoom): Observable<Summary> {
   return summary
 }
 
+/** Each failed request has an error of its own, so errors are compared by their messages. */
+function isSame(one: Summary, other: Summary): boolean {
+  const facts = ['text', 'state', 'cause', 'ended'] as const
+  return facts.every((key) => one[key] === other[key]) && one.error?.message === other.error?.message
+}
+
 function summarize(
   room: AnyRoom,
   saving: SavingStatus,
@@ -96,7 +103,7 @@ function summarize(
   failure: Error | undefined,
   words: Words,
 ): Summary {
-  const { state } = saving
+  const state = stateOfWork(room)
   const ended = openedOf(room)?.door?.verdict
   if (ended)
     return {

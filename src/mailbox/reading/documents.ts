@@ -33,10 +33,17 @@ export class MailedDocuments {
   /** A room without documents never loads it. */
   #join: MailedDocument['join'] | undefined
   readonly #outside: MailboxGround['outside']
+  /** What the browser has last seen in the box, until this page has read that. */
+  readonly #cached: () => Content['documents']
   #isReceiving = false
 
   /** `isOwn`: the change is this page's work, and has not come from a peer. */
-  constructor(changed: (name: string, isOwn: boolean) => void, outside: MailboxGround['outside']) {
+  constructor(
+    changed: (name: string, isOwn: boolean) => void,
+    outside: MailboxGround['outside'],
+    cached: () => Content['documents'],
+  ) {
+    this.#cached = cached
     this.#outside = outside
     this.#changed = changed
   }
@@ -97,7 +104,8 @@ export class MailedDocuments {
     for (const document of documents) {
       if (!this.#unchecked.delete(document) || !document.exceeds(this.#known.get(document.name) ?? [])) continue
       this.#ahead.add(document)
-      this.#note(document.name, true)
+      const isSaved = this.#cached().some(([name, updates]) => name === document.name && !document.exceeds(updates))
+      if (!isSaved) this.#note(document.name, true)
     }
   }
 
