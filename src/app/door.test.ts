@@ -21,6 +21,7 @@ async function planDoor() {
   const send = fetch
   return {
     newTab: () => Door.of('trip', listed(), room, { signaling: url, mailbox: mailbox(url) }) as Door,
+    listed,
     pass: () => listed().passes?.[0] ?? '',
     stateOf: (token: string) => askForPass({ url, room, token }),
     /** The server gets each request of `work`, and the page no answer. */
@@ -65,4 +66,18 @@ it('sets no pass again that has been in use, also if the bar has never shown its
   await door.try(second)
   await door.replace()
   expect(await Promise.all([first, second, pass()].map(stateOf))).toEqual(['replaced', 'replaced', 'fits'])
+})
+
+it("marks the room's row while the server refuses this browser, also without a visit", async () => {
+  const { newTab, pass, listed } = await planDoor()
+  const kept = { ...localStorage }
+  await newTab().replace()
+  const replaced = pass()
+  for (const [key, text] of Object.entries<string>(kept)) localStorage.setItem(key, text)
+  await newTab().try('')
+  expect(listed().ended).toBe('replaced')
+  await newTab().try(replaced)
+  expect(listed().ended).toBeUndefined()
+  await newTab().delete()
+  expect(listed().ended).toBe('deleted')
 })
