@@ -27,7 +27,10 @@ export function followRestores(room: Room<unknown, unknown>, listener: (replaced
     if (lock.current.holder !== null) return
     for (const { id } of added) known.add(id)
     const last = added.at(-1)
-    if (last && !(isSilent && last.user === room.user) && room.status !== 'left') listener(last)
+    if (!last || (isSilent && last.user === room.user)) return
+    // The restoring page may have sent the edits of a document that it has not open only to the box.
+    await spare[0].documents.mailbox?.read()
+    if (room.status !== 'left') listener(last)
   }
 
   function look(): void {
