@@ -199,6 +199,8 @@ it('nor does a browser in which a version with the password waits, and later del
   await erase(office, ann)
   await network.advance(minute)
   empty(ben)
+  await network.advance(1_000)
+  expect(await office.storedBy(ben)).toContain('hunter2')
   await ben.crash()
   network.goOnline('ben')
   const again = await enter('ben')
