@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { JoinOptions } from '../index.js'
+import { fillStore } from '../testing/test-full-store.js'
 import { createParty } from './test-party.js'
 
 async function two(options: JoinOptions = {}) {
@@ -102,7 +103,7 @@ describe('revoke', () => {
     const { ann, guest, soon, attempt } = await two()
     const ticket = await soon(ann.guests.invite())
     await guest(ticket, 'eve')
-    await soon(Promise.allSettled(Array.from({ length: 4_096 }, (_, i) => ann.room.store.set(`key/${i}`, 0))))
+    await soon(fillStore(ann.room))
     await expect(soon(ann.guests.invite())).rejects.toMatchObject({ code: 'limit-exceeded' })
 
     await soon(ann.guests.revoke(ticket, { keepGuests: true }))

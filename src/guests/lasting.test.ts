@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { isThorough } from '../../test/thorough.js'
+import { fillStore } from '../testing/test-full-store.js'
 import type { Guests } from './index.js'
 import { createParty } from './test-party.js'
 
@@ -65,7 +66,7 @@ it('[U6] remove in a full store lasts, also at a later member, and is in no list
   const ann = await member('ann')
   const ticket = await soon(ann.guests.invite())
   const { table } = await guest(ticket, 'eve')
-  await soon(Promise.allSettled(Array.from({ length: 4_096 }, (_, i) => ann.room.store.set(`key/${i}`, 0))))
+  await soon(fillStore(ann.room))
 
   await expect(soon(ann.guests.remove(table.user))).rejects.toMatchObject({ code: 'limit-exceeded' })
   await until(() => table.status === 'failed')

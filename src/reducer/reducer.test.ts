@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { everyNth, isThorough } from '../../test/thorough.js'
 import { asStore, type JoinOptions, type Room } from '../index.js'
 import { createNetwork, type TestNetwork } from '../testing/index.js'
+import { fillStore } from '../testing/test-full-store.js'
 import { ActionRefusedError, type Replicated, type ReplicateOptions, replicate } from './index.js'
 
 let network: TestNetwork
@@ -151,7 +152,7 @@ describe('dispatch', () => {
 
   it('rejects when the store is full, and goes on when there is space', async () => {
     const { game, room } = await open('ada', list)
-    await run(Promise.all(words(4_096).map((key) => room.store.set(key, 0))))
+    await run(fillStore(room))
     await expect(run(game.dispatch('a'))).rejects.toMatchObject({
       limit: 'storeKeys',
       message: expect.stringContaining('delete finished games'),

@@ -328,7 +328,8 @@ describe.for(['relay', 'direct'] as const)('[U1] on the %s path', (path) => {
 
     // A new user waits for its welcome until the store has its use of the ticket.
     const open = () => eve.connect(path, { browser: newSecret() })
-    const isExpected = (link: Link) => link.ended === 'protocol' && link.messages.length === 0
+    // The request of an old release ends the link by its version.
+    const isExpected = (link: Link) => ['protocol', 'version'].includes(`${link.ended}`) && link.messages.length === 0
     expect(await survivors(cases, open, (link, message) => link.send(message), isExpected)).toEqual([])
   })
 

@@ -106,7 +106,7 @@ it('lists a bounded part of a large store, finds the rest by the filter, and get
   await story.pass(1_100)
   expect([rowsOf(reader, 'Store').length, reader.inventory?.keys.total]).toEqual([50, 120])
   expect(reader.inventory?.keys.rows.filter(({ value }) => value)).toEqual([])
-  expect(rowsOf(reader, 'Limits')).toContain('storeKeys | 120 of 4096 | 2 %')
+  expect(rowsOf(reader, 'Limits')).toContain('storeKeys | 120 of 65536 | 0 %')
   reader.filter = '-99'
   await story.pass(600)
   await set(story, a, 'key-99', 'new')

@@ -4,6 +4,7 @@ import { decodeMachine, encodeMachine } from '../../machine/machine.js'
 import type { Outcome } from '../../machine/outcome.js'
 import { findSessionOfPeer } from '../../machine/session/view.js'
 import { lock, release } from '../../machine/test-script.js'
+import { machineVersion } from '../../machine/version.js'
 import type { Failure } from '../../shared/failure.js'
 import { TestContext } from '../test-context.js'
 import { OwnSession, waitingMax } from './session.js'
@@ -488,7 +489,10 @@ describe('[F5] a command of a later version than the room has', () => {
 
   it('is refused by the machine, and the session goes on', () => {
     const needs = context.abilities.versionNeeded
-    context.abilities = { ...context.abilities, versionNeeded: (command) => (command === add ? 9 : needs(command)) }
+    context.abilities = {
+      ...context.abilities,
+      versionNeeded: (command) => (command === add ? machineVersion + 1 : needs(command)),
+    }
     opened()
     session.submit(add, { settle })
     session.submit(set('a'), { settle })

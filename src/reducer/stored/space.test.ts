@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import type { Room } from '../../index.js'
+import { fillStore } from '../../testing/test-full-store.js'
 import { replicate } from '../index.js'
 import { list, Table, words } from '../test-pages.js'
 
@@ -34,9 +35,7 @@ it('a game goes on in a store that has no key left', async () => {
     reduce: (state, word, context) => list.reduce(state, word.trim(), context),
   })
   await table.play(ada, ['first'])
-  const rest = words(4_096 - 3)
-  for (let at = 0; at < rest.length; at += 128)
-    await table.run(ada.room.store.transact({ then: rest.slice(at, at + 128).map((set) => ({ set, value: 0 })) }))
+  await table.run(fillStore(ada.room))
   await expect(table.run(ada.room.store.set('more', 0))).rejects.toMatchObject({ limit: 'storeKeys' })
   const calls = [ada.game.dispatch('a'), ben.game.dispatch('a'), ben.game.dispatch('b')]
   const results = await table.run(Promise.allSettled(calls))
