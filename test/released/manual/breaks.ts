@@ -6,6 +6,8 @@ export interface DeliberateBreak {
   readonly types?: readonly string[]
   /** The tests that fail for it in `samples.test.ts`, each as `FILE: TITLE`. */
   readonly samples?: readonly string[]
+  /** The upgrade step as replacements in that release's files, for samples that have to run after it. */
+  readonly edits?: readonly (readonly [file: string, before: string, after: string])[]
 }
 
 const takersOfJoinOptions = ['JoinOptions', 'OpenInviteOptions', 'RoomsOptions', 'join(options)', 'openRoom(options)']
@@ -27,5 +29,37 @@ export const breaks: readonly DeliberateBreak[] = [
   {
     upgrade: 'Add `synced` to an object of the type `ProviderEvents`, and `rights` to one of `GuestProviderEvents`.',
     types: ['ProviderEvents.synced is required now', 'GuestProviderEvents.rights is required now'],
+  },
+  {
+    upgrade: 'Pass `create: true` or a `directory` in a Node script that founds its room.',
+    edits: [
+      ['test/recipes/keeper.test.ts', '{ webrtc: false, ...options }', '{ create: true, webrtc: false, ...options }'],
+      [
+        'test/recipes/node.test.ts',
+        '{ signaling, secret, webrtc: false })',
+        '{ signaling, secret, webrtc: false, create: true })',
+      ],
+      [
+        'test/recipes/node.test.ts',
+        'join: createNodeRooms().join, signaling',
+        'join: (name, options) => createNodeRooms().join(name, { create: true, ...options }), signaling',
+      ],
+      [
+        'test/recipes/meeting.test.ts',
+        'join: createNodeRooms().join, secret',
+        'join: (name, options) => createNodeRooms().join(name, { create: true, ...options }), secret',
+      ],
+    ],
+  },
+  {
+    upgrade: 'Pass `timeout: 30_000` to a barrier that has to pass without a slow party.',
+    edits: [['docs/reference/barriers.md', "('step', { parties: 2 })", "('step', { parties: 2, timeout: 30_000 })"]],
+  },
+  {
+    upgrade: 'Update each page and keeper of a release before 0.13.0.',
+    samples: [
+      'test/recipes/barriers.test.ts: [S10] in machine version 4, a party that catches up by a snapshot hears {"phase":1,"late":false}',
+      'test/recipes/barriers.test.ts: [S10] in machine version 3, a party that catches up by a snapshot hears {"phase":40,"late":true}',
+    ],
   },
 ]

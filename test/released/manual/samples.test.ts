@@ -3,7 +3,7 @@
  * file out, since it runs today's recipes, which are nearly the same.
  */
 import { execFile } from 'node:child_process'
-import { readFile, rm } from 'node:fs/promises'
+import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import process from 'node:process'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -67,6 +67,14 @@ describe.runIf(isInHistory(previousRelease))(`the samples of ${previousRelease}`
     folder = await makeFolder()
     // Tests of the recipes import files of their own release's starters.
     tree = await mixTree(previousRelease, ['README.md', 'docs', 'starter', recipes, snippets], folder)
+    for (const [file, before, after] of breaks.flatMap(({ edits = [] }) => edits)) {
+      const text = await readFile(join(tree, file), 'utf8')
+      expect(text, file).toContain(before)
+      await writeFile(
+        join(tree, file),
+        text.replace(before, () => after),
+      )
+    }
   }, timeout)
   afterAll(() => removeFolder(folder), timeout)
 
