@@ -5,8 +5,8 @@ import { takeUndo } from './look-tab.js'
 import { nameOf } from './question.js'
 import { Restorer } from './restorer.js'
 
-/** `slot` is among the bar's notices. `lookKey` is as for `start`. */
-export function showRestores(context: Context, slot: HTMLElement, lookKey: string): void {
+/** `slot` is among the bar's notices. `lookKey` is as for `start`. The result takes the present notice away. */
+export function showRestores(context: Context, slot: HTMLElement, lookKey: string): () => void {
   const { room, words } = context
   const restorer = new Restorer(context, () => {}, true)
   slot.replaceChildren(restorer.outcome)
@@ -15,4 +15,5 @@ export function showRestores(context: Context, slot: HTMLElement, lookKey: strin
   )
   const undo = takeUndo(lookKey)
   if (undo) restorer.tellOf(undo, words.restoredByYou)
+  return () => restorer.outcome.replaceChildren()
 }

@@ -6,10 +6,10 @@ import { planVisits, type TestWindow } from '../test-window.js'
 import { options, planVersions } from './test-versions.js'
 
 const question = 'Undo the restore? That also takes back all that people have changed since then.'
-const kept = 'The room as it is now stays in “Earlier versions”.'
+const kept = 'Those changes are kept in the version “Before a restore”.'
 const newsOf = (subject: string) => [
   `${subject} taken the room back to an earlier version.`,
-  'The work that this has replaced is in “Earlier versions”, as “Before a restore”.',
+  'The replaced work is kept under “Earlier versions” in the menu.',
 ]
 
 async function planUndos() {
@@ -68,14 +68,17 @@ it.each(['text', 'key'])("asks before it erases a colleague's %s, and his bar te
   await until(hasLine)
 })
 
-it('tells a colleague who was offline when he is back', async () => {
-  const { enterBen, restore, says, network } = await planUndos()
+it('tells a colleague who was offline when he is back, until he restores another version', async () => {
+  const { enterBen, restore, says, network, chooseAtGood, choose } = await planUndos()
   const ben = await enterBen()
   network.goOffline('ben')
   await network.advance(20_000)
   await restore()
   network.goOnline('ben')
   await says(ben, '.notices', newsOf('Ann has'))
+  await chooseAtGood(ben, 'Restore')
+  await choose(ben, 'Restore for everyone')
+  expect(ben.texts('.notices .notice')).toEqual([])
 })
 
 it('is in her own tab after a restore from a tab that looks', async () => {
