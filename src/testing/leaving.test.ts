@@ -152,7 +152,7 @@ describe('[S15] after leave()', () => {
     await join()
     await table.run(ben.locks.acquire('doc'))
     const atGrant = ann.locks.request('doc', () => stored(ann))
-    const calls = Promise.allSettled(words(300).map(() => ben.store.update<number>('k', increment)))
+    const calls = Promise.allSettled(words(300).map(() => ben.store.update<number>('k', increment, { batch: false })))
     await ben.leave()
     const resolved = (await table.run(calls)).filter(({ status }) => status === 'fulfilled').length
     await network.advance(1_000)

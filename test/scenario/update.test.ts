@@ -197,8 +197,9 @@ describe('options', () => {
     const { story, far, stored } = await nearAndFar('signal')
     const stop = new AbortController()
     const start = () => story.watch(storeOf(far).update<number>('k', increment, { signal: stop.signal }))
-    const [sent, waiting] = [start(), start()]
+    const sent = start()
     await story.pass(roundTrip / 4)
+    const waiting = start()
     stop.abort('enough')
     const late = start()
     await setImmediate()

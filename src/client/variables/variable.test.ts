@@ -39,8 +39,9 @@ function begin(): void {
   page.begin({ mark: 'me', post: (notice) => posted.push(notice), leftovers })
 }
 
+/** This page has no room, so its variables load from the disk alone. */
 function open<T>(name: string, options?: VariableOptions<T>): Variable<T> {
-  return openVariable<T>(scope, page, name, options)
+  return openVariable<T>(scope, page, name, { until: 'local', ...options })
 }
 
 /** Makes this the only version of `x` in the worker. */
@@ -73,7 +74,6 @@ describe('a variable', () => {
     expect(posted).toEqual([
       { type: 'watch', name: 'x' },
       { type: 'watch', name: 'y' },
-      { type: 'watch-sync' },
       { type: 'set', batch: expect.objectContaining({ author: 'me1', number: 1, after: [] }) },
     ])
     page.hear({ versions: [], prefixes: [], clock: [], saved: 2, size: { variables: 2, bytes: 10 } })

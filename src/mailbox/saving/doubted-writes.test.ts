@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { everyNth } from '../../../test/thorough.js'
 import { planTable } from '../test-table.js'
 
@@ -165,10 +165,12 @@ describe('[X10] her write reaches the room, and its answer does not', () => {
   it('an item stays deleted when the room has forgotten that deletion', async () => {
     const { ann, ben, doubles, network, done, sit } = await pair('ben', 'cat')
     const { store } = ben.room
-    ann.room.store.set('item', 'hers').catch(ignore)
-    await network.advance(5)
+    const answered = vi.fn()
+    ann.room.store.set('item', 'hers').then(answered, ignore)
+    await network.advance(2)
     doubles.setLine('ann', 'silent')
     await network.advance(1_000)
+    expect(answered).not.toHaveBeenCalled()
     ann.page.close()
     expect(await done(store.delete('item'))).toBe(true)
     for (let batch = 0; batch < 17; batch++) {
