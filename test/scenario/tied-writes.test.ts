@@ -9,7 +9,7 @@ import { Story, withLease } from './story.js'
 async function apart(seed: string, keys: readonly string[] = [], snapshotEvery?: number) {
   const story = new Story(seed, { ...abroad, ...withLease(lease, snapshotEvery) })
   const office = await ready(story, visit(story))
-  const ann = await ready(story, visit(story, { partition: 'continue' }))
+  const ann = await ready(story, visit(story, { partition: 'continue', merge: 'store' }))
   for (const key of ['title', ...keys]) await set(story, office, key, 'old')
   await story.pass(1_000)
   ann.close()

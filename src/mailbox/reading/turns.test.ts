@@ -176,11 +176,12 @@ describe('[X3] guests', () => {
 
   it('without a mailbox, a member that has reopened alone warns once', async () => {
     const { enter, warnings } = await planTrip()
-    const founder = await enter('ann', { mailbox: undefined })
+    const withoutMailbox = { mailbox: undefined, partition: 'reopen' } as const
+    const founder = await enter('ann', withoutMailbox)
     serveGuests(founder.room)
     await founder.crash()
     expect(warnings).toEqual([])
-    const { room } = await enter('ann', { mailbox: undefined })
+    const { room } = await enter('ann', withoutMailbox)
     serveGuests(room).close()
     serveGuests(room)
     expect(warnings).toEqual([expect.stringContaining('has revoked')])
@@ -192,7 +193,7 @@ it('[X1] wrong arguments get a TypeError that names them', async () => {
   for (const where of [undefined, '', 'ftp://example.com', { list() {} }])
     expect(() => mailbox(where as never)).toThrow(/^where: /)
   expect(() => observeMailbox({ status: 'ready' })).toThrow(TypeError)
-  for (const options of [{ mailbox: '/signal' }, { mailbox: null }, { partition: 'pause' }, { signaling: undefined }])
+  for (const options of [{ mailbox: '/signal' }, { mailbox: null }, { signaling: undefined }])
     await expect(open('ann', options as never)).rejects.toThrow(/^options\.mailbox: /)
 })
 
