@@ -51,7 +51,18 @@ text.oninput = () => {
 const seats = replicate(room, 'seats', { initial: [], reduce: (seats, _sit, { user }) => [...new Set([...seats, user])] })
 seats.subscribe((all) => { seat.textContent = 'Seat ' + (all.indexOf(room.user) + 1) + ' of ' + all.length })
 seat.onclick = () => seats.dispatch('sit')
-Object.assign(window, { room, rooms, app, versions: keepVersions(room), finish: () => edit.finish() })
+/** Appends to a Yjs document that is open only meanwhile, and resolves with its text. */
+async function append(name, more) {
+  const [{ ComityProvider }, { Doc }] = await Promise.all([import('comity/yjs'), import('yjs')])
+  const provider = new ComityProvider(room, name, new Doc())
+  await new Promise((resolve) => provider.once('synced', resolve))
+  const text = provider.doc.getText()
+  text.insert(text.length, more)
+  await provider.flush()
+  provider.destroy()
+  return text.toString()
+}
+Object.assign(window, { room, rooms, app, append, versions: keepVersions(room), finish: () => edit.finish() })
 ${bodyOf('docs/guide/backups.md', 'logOut')}
 const { forgetRoom, replaceLink, deleteRoom } = app
 window.replaceAndDelete = async () => {${bodyOf('docs/reference/private-rooms.md', 'deleteRoom')}

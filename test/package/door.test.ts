@@ -10,6 +10,7 @@ import { statusOf } from './bar.js'
 import { askToReplace, expect, newLinkOf, paste, press, replaceLink, saved, serveDoorApp } from './door-app.js'
 
 declare const [room, app, versions, finish, rooms]: [Room, typeof entry, Versions, () => Promise<boolean>, entry.Rooms]
+declare function append(document: string, text: string): Promise<string>
 
 const begin = serveDoorApp()
 const isTold = (page: Page, text = 'This link was replaced') => expect(page.getByRole('dialog')).toContainText(text)
@@ -239,10 +240,20 @@ it('a tab that closes before the answer locks no member out, and of two members 
 it('a deleted room leaves no content on the server, and its members go on in a copy', async () => {
   const { ann, first, enter, open, sizes } = await begin()
   await ann.evaluate(() => versions.save('first draft'))
+  await ann.evaluate(() => append('plan', 'Porto'))
+  await saved(ann)
+  await ann.goto('about:blank')
   const ben = await enter('Ben', first)
   await ben.getByLabel('Title').fill('Our plans')
-  await hasTitle(ann, 'Our plans')
+  await ben.evaluate(() => Promise.all([append('plan', ' in May'), append('notes', 'Boots')]))
+  await saved(ben)
   await ben.goto('about:blank')
+  // Ann's browser gets his text with the box, and opens neither document.
+  await ann.goto(first)
+  await hasTitle(ann, 'Our plans')
+  await saved(ann)
+  await ann.reload()
+  await saved(ann)
   const eve = await enter('Eve', first)
   await ann.getByLabel('Title').focus()
   expect(sizes().length).toBeGreaterThan(2)
@@ -260,13 +271,23 @@ it('a deleted room leaves no content on the server, and its members go on in a c
   await expect.poll(() => ben.evaluate(() => room.error?.name)).toBe('RemovedError')
   expect(sizes()).toEqual(left)
 
+  await ann.context().setOffline(true)
   await press(ann, 'Go on in a copy')
+  await isTold(ann, 'You are offline. The copy waits for the server')
+  await ann.context().setOffline(false)
   await expect(ann).not.toHaveURL(first)
   await expect(ann.getByText('Seat 1 of 3')).toBeVisible()
   await saved(ann)
   const inCopy = await open(ann.url(), ben.context())
   await hasTitle(inCopy, 'Our plans')
   await expect(inCopy.getByText('Seat 2 of 3')).toBeVisible()
+  const texts = await inCopy.evaluate(() => Promise.all([append('plan', ''), append('notes', '')]))
+  expect(texts).toEqual(['Porto in May', 'Boots'])
+
+  await press(ann, 'Menu')
+  const original = ann.getByRole('listitem').filter({ hasText: 'This room was deleted for everyone' })
+  await original.getByRole('button', { name: 'Remove' }).click()
+  await expect(original).toContainText('This may be the last copy')
 })
 
 it('a copy has the work that a shut-out member could not send', async () => {

@@ -146,7 +146,7 @@ it('`#pricing` opens her latest room, a link that was cut off says so, and offli
   await phone.setOffline(true)
   const offline = await visit(phone, url)
   await expect(title(offline)).toHaveValue('Rome')
-  await says(offline, /^(Saved|Only on this device) · (You are offline|The server does not answer)/)
+  await says(offline, /^Saved · (You are offline|The server does not answer)/)
   await shows(offline, 'Only you are here, Ann')
 })
 

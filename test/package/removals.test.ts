@@ -8,6 +8,7 @@ import { expect, press, saved, serveDoorApp } from './door-app.js'
 import { enterAs } from './plain-app.js'
 
 declare const [room, app, logOut]: [Room, typeof entry, () => Promise<void>]
+declare const navigation: { entries(): { key: string }[]; traverseTo(key: string): { committed: Promise<unknown> } }
 
 const begin = serveDoorApp()
 const stored = (page: Page) => page.evaluate(() => JSON.stringify([{ ...localStorage }, { ...sessionStorage }]))
@@ -63,6 +64,34 @@ it('"Remove" and the logout of the guide ask about unsent work', async () => {
   await ann.evaluate(() => logOut())
   await isAskedAsStranger(ann, first)
   await expect(ann.getByLabel('Title')).toHaveValue('Sent just before')
+})
+
+it('the address follows the room past "Leave site?", and Back does not open a removed one', async () => {
+  const { ann, first } = await begin()
+  await press(ann, 'Menu')
+  await press(ann, 'New room')
+  await enterAs(ann, 'Ann')
+  await saved(ann)
+  const second = ann.url()
+  await ann.evaluate(() => addEventListener('beforeunload', (event) => event.preventDefault()))
+  await press(ann, 'Menu')
+  const asked = ann.waitForEvent('dialog').then((dialog) => dialog.dismiss())
+  await ann.getByRole('link').click()
+  await asked
+  await expect(ann).toHaveURL(second)
+
+  await ann.getByRole('button', { name: 'Remove' }).last().click()
+  await expect(ann.getByText('close this tab')).toBeVisible()
+  await press(ann, 'Remove anyway')
+  await expect(ann.getByRole('listitem')).toHaveCount(1)
+  await ann.evaluate(() => navigation.traverseTo(navigation.entries()[0]?.key ?? '').committed.then(() => {}))
+  await expect(ann).toHaveURL(second)
+  expect(await stored(ann)).not.toContain(first.slice(-40))
+
+  ann.once('dialog', (dialog) => dialog.accept())
+  await ann.goto(first)
+  await expect(ann.getByRole('button', { name: 'I am Ann' })).toBeVisible()
+  await expect(ann).toHaveURL(first)
 })
 
 it('an absent person can be removed, and is asked for a name at her return', async () => {
