@@ -45,12 +45,13 @@ label { gap: 2px }
 .facts { position: relative; flex: 1 1 auto }
 .facts.long { flex-basis: 11em }
 .controls { gap: 4px; margin-inline-start: auto }
-.status::before {
+.status::before, li .line .warning::before {
   content: ""; display: inline-block; width: 8px; height: 8px; margin-inline-end: 6px; border-radius: 50%;
   background: #888; vertical-align: 1px;
 }
 .status.good::before { background: #2da44e }
-.status.bad::before { background: #e08a00 }
+.status.bad::before, li .line .warning::before { background: #e08a00 }
+li .line .warning { font-weight: inherit }
 .news { display: flex; flex-wrap: wrap; gap: 0 6px; align-items: baseline }
 .news button { min-height: 24px; padding: 0; border: 0; background: none; text-decoration: underline }
 .top .news { font-size: .92em }
