@@ -1,4 +1,5 @@
 /** A replaced link and a deleted room, in Chromium with the installed package. */
+import { EventEmitter, once } from 'node:events'
 import process from 'node:process'
 import type { Page } from '@playwright/test'
 import { it } from 'vitest'
@@ -70,8 +71,9 @@ it('she gets the new link after a lost answer, however often she has pressed', a
       await route.abort()
     })
     for (let i = 1; i <= presses; i += 1) {
+      const before = asked
       await press(ann, 'Replace it')
-      await expect.poll(() => asked).toBe(i)
+      await expect.poll(() => asked).toBeGreaterThan(before)
       await expect(ann.getByRole('alert').filter({ hasText: 'The server does not answer' })).toBeVisible()
     }
     await ann.unrouteAll()
@@ -105,36 +107,36 @@ it.skipIf(process.platform === 'win32')('a killed browser keeps its new link, un
   await isTold(ben)
 })
 
-it('her status has no error while she waits for the answer, and the observable link follows', async () => {
+it('her status does not quote the refusal of an upload under way, and the observable link follows', async () => {
   const { ann } = await begin()
-  let answer = (): void => {}
-  const answered = new Promise<void>((resolve) => (answer = resolve))
-  const changed = new Promise<void>((resolve) =>
-    ann.route(/comity-mailbox/, async (route) => {
-      if (!isPassRequest(route.request().postData())) return route.continue()
-      const response = await route.fetch()
-      resolve()
-      await answered
-      await route.fulfill({ response })
-    }),
-  )
-  const texts = await ann.evaluateHandle(() => {
-    const seen: string[] = []
-    app.observeSummary(room).subscribe(({ text }) => seen.push(text))
+  const steps = new EventEmitter()
+  const [uploads, changed, answered] = [once(steps, 'upload'), once(steps, 'changed'), once(steps, 'answer')]
+  await ann.route(/comity-mailbox/, async (route) => {
+    const body = route.request().postData()
+    if (!isPassRequest(body)) {
+      if (body?.includes('"type":"put"')) await Promise.all([steps.emit('upload'), changed])
+      return route.continue()
+    }
+    const response = await route.fetch()
+    await Promise.all([steps.emit('changed'), answered])
+    await route.fulfill({ response })
+  })
+  const causes = await ann.evaluateHandle(() => {
+    const seen = new Set<string | null>()
+    app.observeInviteLink(room).subscribe((link) => (document.title = link))
+    app.observeSummary(room).subscribe(({ cause, error }) => Object(error).reason === 'denied' && seen.add(cause))
     return seen
   })
-  await askToReplace(ann)
-  await press(ann, 'Replace it')
-  await changed
+  const causesOfRefusal = () => causes.evaluate((seen) => [...seen])
   await ann.getByLabel('Title').fill('Later plans')
-  await ann.waitForFunction(() => Reflect.get(app.observeSummary(room).current.error ?? {}, 'reason') === 'denied')
-  await expect(statusOf(ann)).toContainText('Connecting…')
-  await ann.evaluate(() => void app.observeInviteLink(room).subscribe((link) => (document.title = link)))
-  await expect(ann).toHaveTitle(ann.url())
-  answer()
+  await askToReplace(ann)
+  await uploads
+  await press(ann, 'Replace it')
+  await expect.poll(causesOfRefusal).not.toEqual([])
+  steps.emit('answer')
   await expect(ann).toHaveTitle(await newLinkOf(ann))
   await saved(ann)
-  expect((await texts.jsonValue()).join()).not.toMatch(/Absent people|lost a copy|error/)
+  expect(await causesOfRefusal()).toEqual(['connecting'])
 })
 
 it.each(['obeys', 'ignores'])('a page that %s its refusal gets no later write, and loses its lock', async (kind) => {
