@@ -18,7 +18,8 @@ const bodyOf = (page: string, text: string): string => blockOf(page, text).text.
 
 /** With `?boards` it opens its room by `roomsOf`, and with `?ready` it waits for the other members. */
 const main = () => `
-import { editKey } from 'comity'
+import { editKey, roomAddress } from 'comity'
+import { serveGuests, visit } from 'comity/guests'
 import * as app from 'comity/app'
 import { replicate } from 'comity/reducer'
 import { keepVersions } from 'comity/versions'
@@ -62,7 +63,7 @@ async function append(name, more) {
   provider.destroy()
   return text.toString()
 }
-Object.assign(window, { room, rooms, app, append, versions: keepVersions(room), finish: () => edit.finish() })
+Object.assign(window, { roomAddress, serveGuests, visit, room, rooms, app, append, versions: keepVersions(room), finish: () => edit.finish() })
 ${bodyOf('docs/guide/backups.md', 'logOut')}
 const { forgetRoom, replaceLink, deleteRoom } = app
 window.replaceAndDelete = async () => {${bodyOf('docs/reference/private-rooms.md', 'deleteRoom')}
@@ -74,9 +75,9 @@ export function serveDoorApp() {
   const served = serveApp((app) => app.write('src/main.tsx', main()))
 
   /** Starts a server, and lets Ann make a room with a title and her seat. */
-  return async function begin({ revocable = true, query = '' } = {}) {
+  return async function begin({ query = '', ...options }: { query?: string; revocable?: boolean } = {}) {
     const [directory, port] = [mkdtempSync(join(tmpdir(), 'comity-door-')), await freePort()]
-    const start = () => createSignalingServer({ host: '127.0.0.1', port, mailbox: { directory }, revocable })
+    const start = () => createSignalingServer({ host: '127.0.0.1', port, mailbox: { directory }, ...options })
     let server = await start()
     onTestFinished(async () => {
       await server.close()
@@ -116,6 +117,11 @@ export function serveDoorApp() {
           .filter((path) => !path.endsWith('.json'))
           .map((path) => statSync(join(directory, path)))
           .flatMap((entry) => (entry.isFile() ? entry.size : [])),
+      async restart(changed: { revocable: boolean }): Promise<void> {
+        await server.close()
+        Object.assign(options, changed)
+        server = await start()
+      },
       async loseDisk(): Promise<void> {
         await server.close()
         rmSync(directory, { recursive: true })
