@@ -4,6 +4,8 @@ import process from 'node:process'
 import type { Page } from '@playwright/test'
 import { it } from 'vitest'
 import type * as entry from '../../src/app/index.js'
+import type * as guests from '../../src/guests/index.js'
+import type * as core from '../../src/index.js'
 import type { Room } from '../../src/index.js'
 import type { Versions } from '../../src/versions/index.js'
 import { stoppable } from '../browser/stoppable.js'
@@ -12,6 +14,11 @@ import { askToReplace, expect, newLinkOf, paste, press, replaceLink, saved, serv
 
 declare const [room, app, versions, finish, rooms]: [Room, typeof entry, Versions, () => Promise<boolean>, entry.Rooms]
 declare function append(document: string, text: string): Promise<string>
+declare const [roomAddress, serveGuests, visit]: [
+  typeof core.roomAddress,
+  typeof guests.serveGuests,
+  typeof guests.visit,
+]
 
 const begin = serveDoorApp()
 const isTold = (page: Page, text = 'This link was replaced') => expect(page.getByRole('dialog')).toContainText(text)
@@ -313,6 +320,36 @@ it('a copy has the work that a shut-out member could not send', async () => {
   await saved(ann)
 })
 
+it('a page with only the address changes nothing, and a replaced link and its tickets stay dead after a restart', async () => {
+  const { ann, first, home, open, enter, restart } = await begin()
+  const server = new URL(home).searchParams.get('server') ?? ''
+  const address = await ann.evaluate((secret) => roomAddress('notes', secret), first.slice(-40))
+  const stranger = await enter('Sam', home)
+  for (const next of [null, 'a'.repeat(32)]) {
+    const request = [`${server.replace('ws', 'http')}?comity-mailbox=1`, { type: 'pass', room: address, next }] as const
+    const send = async ([url, head]: typeof request): Promise<number> =>
+      (await fetch(url, { method: 'POST', body: `${JSON.stringify(head)}\n` })).status
+    expect(await stranger.evaluate(send, request)).toBe(403)
+  }
+  const eve = await enter('Eve', first)
+  const ticket = await eve.evaluate(() => serveGuests(room).invite())
+  await askToReplace(ann)
+  await expect(ann.getByText('so do the links of all guests')).toBeVisible()
+  await press(ann, 'Replace it')
+  const link = await newLinkOf(ann)
+  await isTold(eve)
+
+  await restart({ revocable: false })
+  await isTold(await open(first))
+  const phone = await open(link)
+  await press(phone, 'I am Ann')
+  await hasTitle(phone, 'Plans')
+  await phone.evaluate(() => void serveGuests(room))
+  const knock = ([ticket, signaling]: readonly [string, string]): Promise<unknown> =>
+    visit(ticket, { signaling }).catch(({ reason }) => reason)
+  expect(await stranger.evaluate(knock, [ticket, server] as const)).toBe('revoked')
+})
+
 it('after a lost disk the old link stops working at the next visit of a member', async () => {
   const { ann, first, open, loseDisk } = await begin()
   const link = await replaceLink(ann)
@@ -327,12 +364,12 @@ it('after a lost disk the old link stops working at the next visit of a member',
   await hasTitle(phone, 'Plans')
 })
 
-it('a server without the option gives the menu no such entries, and the calls say why', async () => {
+it('a server with revocable: false gives the menu no such entries, and the calls say why', async () => {
   const { ann, first } = await begin({ revocable: false })
   const asked = ann.waitForResponse((response) => Boolean(response.request().postData()?.includes('"type":"pass"')))
   await press(ann, 'Menu')
   await asked
-  expect(await ann.evaluate(() => app.replaceLink(room).catch(({ message }) => message))).toContain('--revocable')
+  expect(await ann.evaluate(() => app.replaceLink(room).catch(({ message }) => message))).toContain('revocable: false')
   await expect(ann.getByRole('button', { name: /Replace the link|Delete for everyone/ })).toHaveCount(0)
   await ann.reload()
   await saved(ann)
