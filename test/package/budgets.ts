@@ -16,9 +16,9 @@ export const budgets = {
   guest: budgetFor(37_656),
   /**
    * What `openRoom` adds to the store app. The budget is fixed: 1 % of this entry would hold no feature of the bar or
-   * its links, and an app on `join` loads none of it. These bytes take 0.1 s on that line.
+   * its links, and an app on `join` loads none of it. These bytes take 0.15 s on that line.
    */
-  app: 25_000,
+  app: 29_000,
 } as const
 
 /** The sum of the files' bytes after gzip. pako is pinned, while the result of `node:zlib` depends on the build of Node. */

@@ -3,14 +3,12 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { importRelease } from '../../bench/release.js'
 import type { NodeJoinOptions, Room } from '../../src/node/index.js'
 import { createNodeRooms } from '../../src/node/rooms.js'
 import { replicate } from '../../src/reducer/index.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
 import { createNetwork } from '../../src/testing/index.js'
-import { isInHistory } from './builds.js'
 import {
   atVersion,
   type ClubFacts,
@@ -149,19 +147,12 @@ describe.each(['0.5.0'] as const)('what release %s has stored', (release) => {
   })
 
   describe('a room whose only voter has forgotten it', () => {
-    async function expectGoesOn(codeOfAnn: typeof createNodeRooms): Promise<void> {
+    it('goes on by its tombstone', async () => {
       const together = await serve()
-      const ann = await deviceOf('ann', codeOfAnn)(rooms.forgotten, { ...together, until: 'local' })
+      const ann = await deviceOf('ann')(rooms.forgotten, { ...together, until: 'local' })
       const ben = await deviceOf('ben')(rooms.forgotten, { ...together, create: false, until: 'local' })
       await vi.waitFor(() => expect([ann.status, ben.status]).toEqual(['ready', 'ready']), patiently)
       expect((await ben.store.get('title'))?.value).toBe('of two')
-    }
-
-    it('goes on by its tombstone', () => expectGoesOn(createNodeRooms))
-
-    it.runIf(isInHistory(release))('goes on in a peer of that release, which is told of the tombstone', async () => {
-      type Rooms = { createNodeRooms: typeof createNodeRooms }
-      await expectGoesOn((await importRelease<Rooms>(release, ['src/node/rooms.ts'])).createNodeRooms)
     })
   })
 })

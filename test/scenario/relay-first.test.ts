@@ -91,7 +91,8 @@ describe.each(['log', 'snapshot', 'variables', 'document'] as const)('[F6] 600 K
   }
 
   it('take the direct link, and wait for no end of the relayed one', async () => {
-    for (const after of isThorough ? [300, 600, 1_200, 2_800] : [2_800]) {
+    // The data waits 3 s for the direct link, and its handshake needs some of that time.
+    for (const after of isThorough ? [300, 600, 1_200, 2_600] : [2_600]) {
       const without = await load('neither', after)
       expect(without.bytes).toBe(0)
       for (const who of isThorough ? users : users.slice(0, 1)) {
