@@ -54,12 +54,12 @@ describe.each(['0.5.0'] as const)('what release %s has stored', (release) => {
   const facts = JSON.parse(read('facts.json').toString()) as ClubFacts
 
   /** Copies the user's directory and `localStorage`. The result opens a room from them. */
-  function deviceOf(user: User, code = createNodeRooms) {
+  function deviceOf(user: User) {
     const directory = temporaryPath()
     writeFileSync(join(directory, 'rooms.mdb'), gunzipSync(read(`${user}.mdb.gz`)), { mode: 0o600 })
     const saved = new Map(user === 'ben' ? Object.entries(facts.saved) : [])
     return async (name: string, options: NodeJoinOptions = {}): Promise<Room> => {
-      const room = await code().join(name, { directory, user, ...options })
+      const room = await createNodeRooms().join(name, { directory, user, ...options })
       onTestFinished(() => room.leave())
       giveStorage(room, saved)
       return room

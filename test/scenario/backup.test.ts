@@ -90,7 +90,7 @@ describe('an import writes nothing of', () => {
     ['a later format', encode(['comity', 2, {}]), { reason: 'newer-format' }],
     ['a value that is none', backupOf({ keys: [...keys, ['z', Uint8Array.of(0xff)]] }), { reason: 'damaged' }],
     ['a repeated key', backupOf({ keys: [...keys, ...keys] }), { reason: 'damaged' }],
-    ['too many keys', backupOf({ keys: many(4_097) }), { name: 'LimitExceededError', limit: 'storeKeys' }],
+    ['too many keys', backupOf({ keys: many(65_537) }), { name: 'LimitExceededError', limit: 'storeKeys' }],
     ['too many variables', backupOf({ keys, variables: many(4_097) }), { limit: 'variables' }],
     ['too large a value', backupOf({ keys, variables: many(1, 'x'.repeat(70_000)) }), { limit: 'valueBytes' }],
     ['too long a name', backupOf({ keys, counters: [['n'.repeat(2_000), 1]] }), { limit: 'counterName' }],
