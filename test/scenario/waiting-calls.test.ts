@@ -16,7 +16,7 @@ describe('[S16] a read behind updates without `batch`', () => {
     onTestFinished(() => warn.mockRestore())
     const { story, store } = await open('slider')
     for (let step = 1; step <= 180; step++) {
-      void store.update('volume', () => step)
+      void store.update('volume', () => step, { batch: false })
       await story.pass(1_000 / 60)
     }
     expect(await story.settle(store.entries(), 1_000)).toMatchObject([{ value: 180 }])
@@ -24,7 +24,7 @@ describe('[S16] a read behind updates without `batch`', () => {
 
   it('leaves each of a few updates its own revision', async () => {
     const { story, store } = await open('clicks')
-    const updates = Promise.all([1, 2, 3].map((step) => store.update('volume', () => step)))
+    const updates = Promise.all([1, 2, 3].map((step) => store.update('volume', () => step, { batch: false })))
     await story.settle(store.entries())
     expect(new Set((await updates).map(({ revision }) => revision)).size).toBe(3)
   })
