@@ -131,20 +131,20 @@ describe('registration', () => {
 })
 
 describe('[N1] a room that its last holder has left', () => {
-  it('is forgotten soon, and waiting peers are told if they understand the message', async () => {
+  it('is forgotten soon, and waiting peers are told', async () => {
     const { url } = await bench.server({ limits: { roomLeftMs: 50 } })
     const alice = await bench.entered(url, 'room', 'alice')
     alice.send({ type: 'register', roomId: 'id', existing: false })
     await alice.take('registered')
     const bob = await bench.entered(url, 'room', 'bob', { knowsForgotten: true })
-    const old = await bench.entered(url, 'room', 'old')
+    const cat = await bench.entered(url, 'room', 'cat')
     expect(bob.answer).toMatchObject({ roomId: 'id', tellsForgotten: true })
     alice.send({ type: 'leave' })
     await bob.take('forgotten')
     bob.send({ type: 'register', roomId: 'new', existing: false })
     expect(await bob.take('registered')).toMatchObject({ roomId: 'new' })
-    expect(await old.take('registered')).toMatchObject({ roomId: 'new' })
-    expect(old.inbox.all.map(({ type }) => type)).toEqual(['entered', 'peer-left', 'registered'])
+    expect(await cat.take('registered')).toMatchObject({ roomId: 'new' })
+    expect(cat.inbox.all.map(({ type }) => type)).toEqual(['entered', 'peer-left', 'forgotten', 'registered'])
   })
 
   it('is forgotten although a timer of the server fires early, as it may on a busy machine', async () => {
