@@ -20,6 +20,7 @@ import { Project } from '../tools/project.js'
 /** Bound for what takes some ten seconds on a quiet machine, ms. */
 const busy = 300_000
 
+const startLine = expect.stringContaining('Mailboxes are in')
 const folder = mkdtempSync(join(tmpdir(), 'comity-packed-'))
 const running = new Set<ChildProcess>()
 let tarball: string
@@ -131,7 +132,7 @@ it.each(everyNth(['open', 'private'], 2, 1))(
     const { area } = await visit(tomorrow.line)
     expect(await area.getAttribute('data-synced')).toBe('Ann was here. Bob too.')
     console.log(`${kind}: the newcomer had the text ${await area.getAttribute('data-ms')} ms after join`)
-    expect(tomorrow.errors).toEqual([])
+    expect(tomorrow.errors).toEqual([startLine])
   },
   busy,
 )
@@ -201,7 +202,7 @@ it(
           status: 0,
           text: '0\n{"pages":[],"keepers":[]}\n',
         })
-      expect(errors).toEqual([expect.stringContaining('Yjs documents are not kept: run `npm install yjs`')])
+      expect(errors).toEqual([startLine, expect.stringContaining('Yjs documents are not kept: run `npm install yjs`')])
     } finally {
       await Promise.all([...running].map((child) => stop(child, 'SIGKILL')))
       await bare.remove()
