@@ -141,14 +141,15 @@ test("the manual's logout deletes a private room, and neither that nor clearData
   await open()
   await page.evaluate(() => window.notes.provider.clearData().then(() => window.openNotes('Ann')))
   await write({ page })
-  await page.evaluate(() => window.kit.comity.forget('minutes', { acceptDataLoss: true }))
+  const withoutSecret = page.evaluate(() => window.kit.comity.forget('minutes', { acceptDataLoss: true }))
+  await expect(withoutSecret).rejects.toThrow('TypeError: options.secret')
 
   const recipe = blockOf('docs/guide/backups.md', 'await forget(').text.replace(/^import .*/, '')
   await page.evaluate(`(async ({ room, comity: { forget } }, secret) => {${recipe}\n})(kit, '${secret}')`)
 
   await open()
   expect(await read({ page })).toEqual({ text: '', isLost: false })
-  expect(warnings).toEqual([expect.stringContaining('pass its secret')])
+  expect(warnings).toEqual([])
 })
 
 /** Joins with that build, and sets these variables. Resolves with all variables of the room. */
