@@ -138,7 +138,7 @@ function speak(room: Room, word: string) {
   onTestFinished(() => provider.destroy())
   doc.getMap().set(word, true)
   const heard = async (other: string): Promise<string[]> => {
-    await room.variable(other).loaded
+    await room.variable(other, { until: 'local' }).loaded
     const isInRoom = room.members.current.length > 0
     const means = {
       variable: room.variable(other).current,
