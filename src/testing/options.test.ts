@@ -164,3 +164,9 @@ it.each(Object.entries(calls).filter(([name]) => !ofLocks.includes(name)))(
     ])
   },
 )
+
+it('recover() refuses an unknown option', async () => {
+  const room = await network.page().join('r')
+  const misspelt = { acceptDataLoss: true, creates: true } as const
+  await expect(room.recover(misspelt)).rejects.toThrow(/^options\.creates: recover\(\) has no such option/)
+})
