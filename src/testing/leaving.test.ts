@@ -271,7 +271,7 @@ describe('[S15] a release', () => {
   it('waits for no other update', async () => {
     const { table, ben } = await annAndBen()
     const lock = await table.run(ben.locks.acquire('doc'))
-    five(() => ben.store.update<number>('k', increment))
+    five(() => ben.store.update<number>('k', increment, { batch: false }))
     await table.run(lock.release())
     expect(ben.unsaved.current).toBeGreaterThan(2)
   })
