@@ -5,9 +5,15 @@ import { text } from 'node:stream/consumers'
 import { expect } from 'vitest'
 
 /** Asks as a browser does that opens an address. Node's `fetch` would replace `Sec-Fetch-Mode`. */
-export async function navigate(url: string): Promise<{ status: number | undefined; body: string }> {
+async function navigateTo(url: string): Promise<IncomingMessage> {
   const headers = { accept: 'text/html,application/xhtml+xml,*/*;q=0.8', 'sec-fetch-mode': 'navigate' }
   const [response] = (await once(get(url, { headers, agent: false }), 'response')) as [IncomingMessage]
+  return response
+}
+
+/** The status and text that a browser gets for an address. */
+export async function navigate(url: string): Promise<{ status: number | undefined; body: string }> {
+  const response = await navigateTo(url)
   return { status: response.statusCode, body: await text(response) }
 }
 
@@ -22,6 +28,8 @@ export async function expectRoutes(origin: string): Promise<Response> {
     expect(status, path).toBe(404)
     expect(String(headers.get('cache-control'))).not.toContain('immutable')
   }
+  const missing = (await navigateTo(`${origin}/assets/missing.pdf`)).resume()
+  expect(String(missing.headers['cache-control'])).not.toContain('immutable')
   const script = await fetch(new URL(source, `${origin}/game/7`))
   expect(script.status).toBe(200)
   return script

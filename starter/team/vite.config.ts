@@ -55,6 +55,8 @@ export default defineConfig({
   // By default, Vite's development server would also serve the data folder.
   server: { fs: { allow: ['index.html', 'src', 'node_modules'] }, watch: { ignored: [`${process.cwd()}/data/**`] } },
   build: {
+    // The oldest browsers that Comity runs in. Vite's default needs Safari 16.4.
+    target: ['chrome100', 'firefox98', 'safari15.4', 'ios15.4'],
     outDir: 'dist/pages',
     // Browsers keep the files of this folder for good, so it must not get those of public/assets/.
     assetsDir: 'hashed',

@@ -81,6 +81,14 @@ function hasNostr(): boolean {
 const loadLate = (page: Page): Promise<string> => page.evaluate('loadLate().then((late) => late.default)')
 const read = (page: Page, file: string): Promise<string> =>
   page.evaluate(async (file) => (await fetch(file)).text(), file)
+const readRange = (page: Page, file: string, range: string): Promise<unknown[]> =>
+  page.evaluate(
+    async ({ file, range }) => {
+      const response = await fetch(file, { headers: { range: `bytes=${range}` } })
+      return [response.status, response.headers.get('content-range'), await response.text()]
+    },
+    { file, range },
+  )
 
 it('has the code of Nostr if it names relays, and says what a static host lacks', { timeout: 300_000 }, async () => {
   const settings = app.read('.env.production').replace('VITE_RELAYS=', '$&wss://relay.example.org')
@@ -92,6 +100,8 @@ it('in a folder of its host, can be installed, follows a deploy and opens offlin
   const large = 'x'.repeat(3_000_000)
   app.write('public/assets/large.bin', large)
   onTestFinished(() => rmSync(join(app.folder, 'public/assets/large.bin')))
+  app.write('src/clip.mp4', '0123456789'.repeat(1_000))
+  app.write('src/main.tsx', `import clip from './clip.mp4'\nwindow.clip = clip\n${app.read('src/main.tsx')}`)
   await deploy('VITE_RELAYS=\nVITE_SIGNALING=/signal', 'first')
   expect(hasNostr()).toBe(false)
   const { url, paths, stop } = await host()
@@ -137,6 +147,12 @@ it('in a folder of its host, can be installed, follows a deploy and opens offlin
   await expect(ann.page.getByLabel('Note')).toHaveText('Ship it')
   expect([await ann.page.title(), await loadLate(ann.page)]).toEqual(['later', 'later'])
   expect(await read(ann.page, ownFile)).toBe('later')
+  expect(await readRange(ann.page, ownFile, '0-1')).toEqual([206, 'bytes 0-1/5', 'la'])
+  expect(await readRange(ann.page, await ann.page.evaluate('clip'), '9997-')).toEqual([
+    206,
+    'bytes 9997-9999/10000',
+    '789',
+  ])
   await ann.page.getByLabel('Note').fill('Ship it today')
   await expect(statusOf(ann.page)).toContainText('Only on this device')
 })

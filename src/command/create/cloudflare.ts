@@ -38,6 +38,7 @@ export function addCloudflare(folder: string, manifest: Manifest): Manifest {
     ...manifest,
     scripts: {
       ...manifest.scripts,
+      postbuild: 'node headers.js',
       preview: 'npm run build && wrangler dev',
       deploy: 'npm run build && wrangler deploy',
     },

@@ -18,8 +18,9 @@ export async function api<T>(method: 'GET' | 'POST' | 'DELETE', path: string, bo
     body instanceof Blob
       ? { body }
       : body && { body: JSON.stringify(body), headers: { 'Content-Type': 'application/json' } }
-  const signal = method === 'GET' ? AbortSignal.timeout(answerMs) : null
-  const response = await fetch(`/api${path}`, { method, signal, ...content }).catch(failOffline)
+  const late = new AbortController()
+  if (method === 'GET') setTimeout(() => late.abort(), answerMs)
+  const response = await fetch(`/api${path}`, { method, signal: late.signal, ...content }).catch(failOffline)
   // A proxy answers for a stopped server, or has a lower limit for uploads, but does not say so in JSON.
   const answer = await response.json().catch(response.status === 413 ? failTooLarge : failOffline)
   if (!response.ok) throw new ApiError(answer.error ?? answer.code, answer.message)
