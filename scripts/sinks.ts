@@ -48,7 +48,7 @@ const harmlessStyles = new Set(['borderRadius', 'color', 'height', 'left', 'opac
 const fixedStart = /^([?#]|\/\w|\.\/|https?:\/\/[^/]+\/|data:image\/)/
 
 /** A block of the docs may be the body of a function. */
-const returnAtTop = /'return' statement/
+export const returnAtTop = /'return' statement/
 
 /** Checks scripts, the scripts in HTML pages, and the blocks of Markdown pages: texts by their paths. */
 export function checkSinks(files: ReadonlyMap<string, string>): Violation[] {
@@ -68,7 +68,7 @@ export function checkSinks(files: ReadonlyMap<string, string>): Violation[] {
   return violations
 }
 
-function scriptsOf(file: string, text: string): { source: string; start: number }[] {
+export function scriptsOf(file: string, text: string): { source: string; start: number }[] {
   if (!/\.(html|md)$/.test(file)) return [{ source: text, start: 0 }]
   const blocks = /(^ *```(?:ts|typescript|js|javascript)\r?\n)(.*?)^ *```/gms
   const elements = /(<script(?: type="module")?>)(.*?)<\/script>/gs
@@ -168,7 +168,7 @@ function startOf(value: unknown): string {
 }
 
 /** `a.b.c` for `a.b['c']`. A part that has no fixed name is empty. */
-function pathOf(value: unknown): string {
+export function pathOf(value: unknown): string {
   if (!isNode(value)) return ''
   if (value.type === 'Identifier') return String(value.name)
   if (value.type === 'Literal') return String(value.value)

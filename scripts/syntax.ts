@@ -6,6 +6,7 @@ export interface Node {
   readonly type: string
   readonly start: number
   readonly end: number
+  readonly argument?: unknown
   readonly arguments?: unknown
   readonly async?: unknown
   readonly await?: unknown
@@ -14,20 +15,25 @@ export interface Node {
   readonly exportKind?: unknown
   readonly expression?: unknown
   readonly expressions?: unknown
+  readonly id?: unknown
   readonly importKind?: unknown
   readonly init?: unknown
   readonly key?: unknown
   readonly label?: unknown
   readonly left?: unknown
+  readonly local?: unknown
   readonly name?: unknown
   readonly object?: unknown
   readonly operator?: unknown
+  readonly optional?: unknown
+  readonly params?: unknown
   readonly properties?: unknown
   readonly property?: unknown
   readonly quasis?: unknown
   readonly right?: unknown
   readonly shorthand?: unknown
   readonly source?: unknown
+  readonly test?: unknown
   readonly value?: unknown
 }
 

@@ -91,7 +91,9 @@ async function represent(room: Room, hierarchy: Hierarchy, leadership: Leadershi
   // If the parent room fails here, as on a full disk, this page steps down.
   const failed = new AbortController()
   parent.addEventListener('statuschange', () => parent.status === 'failed' && failed.abort(parent.error))
-  const signal = AbortSignal.any([leadership.signal, failed.signal])
+  const { signal } = failed
+  leadership.signal.throwIfAborted()
+  leadership.signal.addEventListener('abort', () => failed.abort(leadership.signal.reason), { signal })
   const finished = room.store.observe<Finished>('finished')
 
   for (let round = 0; ; ) {

@@ -59,11 +59,15 @@ async function book(calendar: Calendar<Vehicle>, vehicle: Vehicle): Promise<Book
 async function waitForSlot(room: Room, { key, start }: Booking<Vehicle>): Promise<boolean> {
   const found = await room.store.entries(key)
   if (found.length === 0) return false
-  const signal = AbortSignal.timeout(Math.max(0, start - Date.now()))
+  const begun = new AbortController()
+  const { signal } = begun
+  const timer = setTimeout(() => begun.abort(), start - Date.now())
   try {
     for await (const _change of room.store.watch(key, { from: found.revision, signal })) return false
   } catch (error) {
     if (error !== signal.reason) throw error
+  } finally {
+    clearTimeout(timer)
   }
   return true
 }

@@ -41,7 +41,12 @@ export function openSection(room: Room, provider: ComityProvider, { name, elemen
   /** Waits for the lock, and lets the person edit until `left` aborts. Rejects if the lock is lost. */
   async function takeTurn(left: AbortSignal): Promise<void> {
     await using lock = await room.locks.acquire(name, { signal: left, attributes: user.name })
-    const over = AbortSignal.any([left, lock.signal])
+    const ending = new AbortController()
+    const over = ending.signal
+    for (const signal of [left, lock.signal]) {
+      if (signal.aborted) ending.abort()
+      signal.addEventListener('abort', () => ending.abort(), { signal: over })
+    }
     // The last holder's flush may have missed a page that has only just opened the document.
     await Promise.race([new Promise((resolve) => provider.once('synced', resolve)), aborted(over)])
 

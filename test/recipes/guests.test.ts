@@ -92,7 +92,7 @@ it.each([
   if (member !== 'serves') guests.close()
   const page = network.page()
   const showTitle = vi.fn()
-  const deadline = new AbortController()
+  const setTimeout = vi.fn()
   let finishDownload = () => {}
   const download = new Promise((resolve) => {
     finishDownload = () => resolve({ join: page.join })
@@ -107,12 +107,12 @@ it.each([
       secret,
       showTitle,
       download,
-      AbortSignal: { timeout: () => deadline.signal },
+      setTimeout,
     },
   )
 
   await network.advance(3_000)
-  deadline.abort()
+  setTimeout.mock.lastCall?.[0]()
   expect(showTitle.mock.calls).toEqual(early)
 
   finishDownload()

@@ -14,12 +14,13 @@ const checks = () => evaluate<Given>(block('const formats'), {}, '{ imageType }'
 /** The recipe's `pictureOf` with a canvas that gives back its input. `test/browser/photos.spec.ts` has a real one. */
 async function copyingPictureOf() {
   const createImageBitmap = async (file: Blob) => ({ file, width: 1, height: 1, close() {} })
-  class OffscreenCanvas {
+  class Canvas {
     file?: Blob
     getContext = () => ({ fillRect() {}, drawImage: ({ file }: { file: Blob }) => Object.assign(this, { file }) })
-    convertToBlob = () => this.file
+    toBlob = (done: (file?: Blob) => void) => done(this.file)
   }
-  return evaluate(block('function pictureOf'), { ...(await checks()), createImageBitmap, OffscreenCanvas }, 'pictureOf')
+  const document = { createElement: () => new Canvas() }
+  return evaluate(block('function pictureOf'), { ...(await checks()), createImageBitmap, document }, 'pictureOf')
 }
 
 const fileOf = (start: string, size = 100) =>

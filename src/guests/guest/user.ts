@@ -23,10 +23,12 @@ const keyOf = (address: string): string => `comity-guest/${address}`
 export async function agreeOnSecret(platform: GuestPlatform, address: string): Promise<void> {
   const { locks } = platform
   const key = keyOf(address)
+  const late = new AbortController()
+  const stopTimer = platform.setTimer(() => late.abort(), turnWithin)
   try {
     const storage = platform.storage()
     if (!locks || !storage || secretForm.test(storage.getItem(key) ?? '')) return
-    await locks.request(key, { signal: AbortSignal.timeout(turnWithin) }, async () => {
+    await locks.request(key, { signal: late.signal }, async () => {
       const { held = [] } = await locks.query()
       const shown = held.find(({ name }) => name?.startsWith(`${key}/`))?.name
       if (shown) storage.setItem(key, shown.slice(key.length + 1))
@@ -34,6 +36,8 @@ export async function agreeOnSecret(platform: GuestPlatform, address: string): P
     })
   } catch {
     // The page has no storage, no locks or no turn. `browserSecretOf` then decides alone.
+  } finally {
+    stopTimer()
   }
 }
 
