@@ -37,6 +37,7 @@ it('two browsers share a lock in the newest Vite: development server and build',
 it.each([
   'comity',
   'comity/app',
+  'comity/forms',
   'comity/versions',
   'comity/signaling',
   'comity/inspector',

@@ -1,0 +1,59 @@
+import { whenAborted } from '../client/aborted.js'
+import { checkDuration, checkSignal, typeOf } from '../client/arguments.js'
+import { peerOf } from '../client/entry-peer.js'
+import { optionsOf } from '../client/ignored-options.js'
+import type { Room } from '../client/room.js'
+import { checkKey } from '../client/store/arguments.js'
+import { Binding } from './binding.js'
+
+/** The largest `idle`, ms: a day, as for the room's other times. */
+const idleMax = 86_400_000
+
+export interface BindOptions {
+  /** Releases a field this long after its last change: 1 ms to a day. Default: 5,000 ms. */
+  readonly idle?: number | undefined
+  /** The text of the name tag on a field that another page has locked. Default: "Ann is editing". */
+  readonly editing?: ((name: string) => string) | undefined
+  /** Ends the binding. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/**
+ * Shares a form. Each of its fields is then live, locked while a person types, marked with her name, and kept offline.
+ * Returns a function that ends the binding, so it fits React's `ref` and Svelte's attachments.
+ *
+ * A single control gets `key`. In any other element, each named control gets `key + name`, also one that is added later.
+ * A `<fieldset name>` is one record with one lock, which also holds its named buttons. Passwords, files, hidden inputs,
+ * card numbers, one-time codes and all inside `data-comity-ignore` are never shared.
+ *
+ * A control's value at this call stands for a missing key, and is never written. A colleague's change fires `input` and
+ * `change`. Code changes a field by writing the store. Controls are read-only until they have loaded, and after the room
+ * has ended.
+ *
+ * A control belongs to the nearest bound element. Another call for an element replaces its binding. With the same room
+ * and key, an open edit goes on, also if the old binding has just been ended. So a `ref` may bind at each render.
+ *
+ * Throws `TypeError`, `RangeError` or `LimitExceededError` for a wrong argument.
+ */
+export function bind<P, S>(element: HTMLElement, room: Room<P, S>, key: string, options?: BindOptions): () => void {
+  // Not `instanceof`, which would refuse an element of a frame.
+  if (Object(element).nodeType !== 1) throw new TypeError(`element: expected an element, got ${typeOf(element)}`)
+  peerOf(room)
+  checkKey(key)
+  const given = optionsOf(options, 'bind()', 'idle, editing, signal')
+  const idle = checkDuration(given['idle'], 'options.idle', 1, idleMax) ?? 5_000
+  const signal = checkSignal(given['signal'], 'options.signal')
+  const editing = options?.editing ?? ((name: string) => `${name} is editing`)
+  if (typeof editing !== 'function') throw new TypeError(`options.editing: expected a function, got ${typeOf(editing)}`)
+  if (signal?.aborted) return () => {}
+
+  const settings = { idle, editing }
+  const binding = Binding.of(element, room as Room, key, settings)
+  const end = (): void => {
+    forgetSignal?.()
+    // React ends an inline `ref` at each render, and calls the new one right afterwards.
+    queueMicrotask(() => binding.settings === settings && binding.end())
+  }
+  const forgetSignal = signal && whenAborted(signal, end)
+  return end
+}
