@@ -45,6 +45,7 @@ export const guestMessages: Cases<GuestMessage> = {
   play: message('play', { name, mark: fc.option(mark) }),
   act: message('act', { name, ...actionId, action: data, version: fc.nat(), mark, isRepeat: fc.boolean() }),
   dismiss: message('dismiss', { name, ids: fc.array(text(32)) }),
+  clock: message('clock', { name }),
 }
 
 export const memberMessages: Cases<MemberMessage> = {

@@ -80,7 +80,8 @@ export interface Replicated<S, A> extends Loadable<S>, Disposable {
   /**
    * The `time` that an action would get now, ms: the room's clock. Pages differ by about the delay
    * between them. It is no date, and stands still while no page or keeper has the room open.
-   * A reload of the only voter sets it back by three seconds at most, if the app calls this often.
+   * If the app calls this often, a close of the last pages sets it back by about three seconds. After a crash of
+   * the last page, a browser that gets the room from the mailbox lacks up to 30 s more.
    */
   now(): number
   /**

@@ -45,6 +45,10 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
   #last: (Pick<News, 'mark' | 'epoch' | 'version' | 'now'> & { readonly at: number }) | null = null
   /** True while a member serves this game. */
   #isServed = false
+  /** When this page lost its member, ms. The clock stands still from then on, as that of a closed room does. */
+  #stoppedAt: number | null = null
+  /** True until the present member has heard that the app uses the clock, if that member takes such a message. */
+  #owesClock = false
   /** The game's notices for this user. */
   #notices: NonNullable<News['dropped']> = []
   #dismissals: (Caller & { readonly ids: readonly string[] })[] = []
@@ -96,8 +100,12 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
       this.#show()
     })
 
-  readonly now = (): number =>
-    this.#last ? Math.floor(this.#last.now + this.#setup.platform.now() - this.#last.at) : 0
+  readonly now = (): number => {
+    const { name, port, platform } = this.#setup
+    if (this.#owesClock) port.send({ type: 'clock', name })
+    this.#owesClock = false
+    return this.#last ? Math.floor(this.#last.now + (this.#stoppedAt ?? platform.now()) - this.#last.at) : 0
+  }
 
   override linked(): void {
     this.waiting = null
@@ -106,7 +114,8 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
   }
 
   unlinked(): void {
-    this.#isServed = false
+    this.#isServed = this.#owesClock = false
+    this.#stoppedAt ??= this.#setup.platform.now()
   }
 
   override receive(message: PartMessage): boolean {
@@ -139,7 +148,8 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
     super.end(error)
   }
 
-  #take({ isFirst, version, now, mark, epoch, view, verdict, later = [], inFlightMax = 1, dropped }: News): boolean {
+  #take(news: News): boolean {
+    const { isFirst, version, now, mark, epoch, view, verdict, later = [], inFlightMax = 1, dropped } = news
     const { name, platform } = this.#setup
     this.#version ??= version
     this.#refusal = null
@@ -154,6 +164,8 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
     // An epoch that has only grown names the game that has just begun, which lacks no earlier action.
     if (!this.#last || !epoch.startsWith(this.#last.epoch)) this.#actions.changeAuthor()
     this.#last = { mark, epoch, version, now, at: platform.now() }
+    this.#stoppedAt = null
+    if (isFirst) this.#owesClock = news.storesClock === true
     if (verdict) for (const one of [verdict, ...later]) this.#actions.settle(one)
     if (isFirst) this.#actions.open(inFlightMax)
     this.#isServed ||= isFirst

@@ -89,7 +89,10 @@ export interface GuestGame<V, A> extends Loadable<V | undefined> {
    * ignored. Rejects with `TypeError` unless `ids` is an array of strings, and with the error that ends the visit.
    */
   dismiss(ids: readonly string[]): Promise<void>
-  /** The game's clock, ms. It is behind the member's by the delay between them, and 0 until the game has loaded. */
+  /**
+   * The game's clock, ms. It is behind the member's by the delay between them, and 0 until the game has loaded. It
+   * stands still while this page has no member. After the first call the member stores it, so its reload keeps the time.
+   */
   now(): number
 }
 

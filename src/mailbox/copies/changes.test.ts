@@ -165,7 +165,7 @@ describe('[X11] people in documents of their own', () => {
   })
 })
 
-it("[X4] a game's clock alone sends nothing, until its page leaves", async () => {
+it("[X4] a game's clock alone sends nothing for 20 s, and goes out when its page leaves", async () => {
   const storage = new TestStorage()
   const { enter, visit, network, done } = await planTrip(storage)
   const rules = { initial: 0, reduce: (moves: number, _move: string) => moves + 1 }

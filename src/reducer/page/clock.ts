@@ -53,10 +53,11 @@ export class GameClock<S, A> {
     const { clusterTime: time, voters, raftLeader } = metrics
     this.#reading = { time, at: this.#context.clock.now() }
     if (time + this.shift < latest - lagMax) this.#shift = Math.ceil(latest - time)
-    if (isInUse && voters.length === 1 && raftLeader !== null) this.#store(time, this.#follower.view.game.point.time)
+    const isInCharge = raftLeader === this.#context.peer.peerId || (voters.length === 1 && raftLeader !== null)
+    if (isInUse && isInCharge) this.#store(time, this.#follower.view.game.point.time)
   }
 
-  /** The clock of the only voter begins again at its last entry after a reload. An empty transaction is such an entry. */
+  /** Once all voters have closed, the clock begins again at the last entry. An empty transaction is such an entry. */
   #store(time: number, latest: number): void {
     if (Math.abs(time - this.#storedAt) < storeEvery || time + this.shift - latest < storeEvery) return
     this.#storedAt = time

@@ -20,6 +20,8 @@ import { TurnQueue } from './turn-queue.js'
 const retryAfter = 50
 /** A member asks the majority whether it is behind a guest after this long, ms. Mostly it has caught up by then. */
 const askAfter = 250
+/** The time between two looks at the clock for the guests that show it, ms. A game stores a clock that is in use. */
+const readClockEvery = 500
 
 export interface GameSetup<S, A> {
   readonly member: MemberContext
@@ -46,6 +48,7 @@ interface Player<S, A> extends Viewer {
   dismissed: readonly string[]
   /** True once the member's app has heard of a fault with its actions. A guest must not flood `onError`. */
   hasFaulted: boolean
+  showsClock: boolean
 }
 
 export class GameShare<S, A> implements Share {
@@ -64,6 +67,7 @@ export class GameShare<S, A> implements Share {
   #hasMetNewer = false
   #retryTimer: Timer | null = null
   #askTimer: Timer | null = null
+  #clockTimer: Timer | null = null
 
   constructor(setup: GameSetup<S, A>) {
     const { member, share, port, options } = setup
@@ -90,7 +94,7 @@ export class GameShare<S, A> implements Share {
     const ahead = request.type === 'play' && request.mark !== null ? this.#marks.read(request.mark) : null
     this.#players.set(seat, {
       ...{ ahead, isFailing: false, epoch: null, droppedIds: '', trouble: null },
-      ...{ queue: new TurnQueue(seat, this.#referee), dismissed: [], hasFaulted: false },
+      ...{ queue: new TurnQueue(seat, this.#referee), dismissed: [], hasFaulted: false, showsClock: false },
     })
     this.#setup.port.usersChanged()
     this.#tell(seat)
@@ -108,7 +112,11 @@ export class GameShare<S, A> implements Share {
     const player = this.#players.get(seat)
     if (!player) return
     if (move.type === 'act') player.queue.add(move)
-    else player.dismissed = move.ids
+    else if (move.type === 'dismiss') player.dismissed = move.ids
+    else {
+      player.showsClock = true
+      this.#readClock()
+    }
     this.#advance(seat)
   }
 
@@ -146,6 +154,7 @@ export class GameShare<S, A> implements Share {
     this.#due.clear()
     this.#retryTimer?.cancel()
     this.#askTimer?.cancel()
+    this.#clockTimer?.cancel()
     this.#detach()
     port.signal.removeEventListener('abort', share.end)
   }
@@ -230,12 +239,24 @@ export class GameShare<S, A> implements Share {
     const dropped = isFirst || droppedIds !== player.droppedIds ? notices.map(entryOf) : null
     const hasAny = verdict !== null || dropped !== null || epoch !== player.epoch
     Object.assign(player, { epoch, droppedIds })
-    return { hasAny, fields: { isFirst, epoch, verdict, later, dropped, ...(isFirst && { inFlightMax }) } }
+    return {
+      hasAny,
+      fields: { isFirst, epoch, verdict, later, dropped, ...(isFirst && { inFlightMax, storesClock: true }) },
+    }
   }
 
   #tell(seat: Seat): void {
     this.#due.add(seat)
     this.#setup.share.changed()
+  }
+
+  #readClock(): void {
+    this.#clockTimer ??= this.#setup.share.clock.after(readClockEvery, () => {
+      this.#clockTimer = null
+      if (![...this.#players.values()].some(({ showsClock }) => showsClock)) return
+      this.#setup.port.now()
+      this.#readClock()
+    })
   }
 
   #retry(): void {

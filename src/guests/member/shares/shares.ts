@@ -23,7 +23,7 @@ export interface Seat {
 
 export type Request = Extract<GuestMessage, { type: 'observe' | 'open' | 'play' }>
 export type Input = Extract<GuestMessage, { type: 'edit' | 'flush' | 'cursor' }>
-export type Move = Extract<GuestMessage, { type: 'act' | 'dismiss' }>
+export type Move = Extract<GuestMessage, { type: 'act' | 'dismiss' | 'clock' }>
 
 /** An observable, a document or a game. It sends only in `flush`, and only on links that are idle. */
 export interface Share {
@@ -127,7 +127,7 @@ export class Shares {
     const known = wishes.get(message.name)
     if (message.type === 'edit' || message.type === 'flush' || message.type === 'cursor')
       return known?.share?.receive?.(seat, message) ?? true
-    if (message.type === 'act' || message.type === 'dismiss') {
+    if (message.type === 'act' || message.type === 'dismiss' || message.type === 'clock') {
       known?.share?.move?.(seat, message)
       return true
     }
