@@ -1,6 +1,7 @@
 /** The HTTP format of mailboxes, between the page of a release and today's server, and the reverse. */
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { importRelease } from '../../bench/release.js'
+import { httpStorage } from '../../src/mailbox/storage/http.js'
 import { askForPass } from '../../src/mailbox/storage/pass.js'
 import { createToken, requireToken } from '../../src/signaling/index.js'
 import { changePass, newFolder, privateRoom } from '../../src/signaling/mailbox/test-mailbox.js'
@@ -51,6 +52,16 @@ describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))('[X5] re
       expect(states).toEqual(['none', 'fits', 'replaced', 'fits', 'deleted'])
     },
   )
+
+  it('as the server answers a list that names the copies of its page', async () => {
+    loaded ??= loadServerCode(release)
+    const mailbox = { directory: newFolder() }
+    const server = await (await loaded).createSignalingServer({ host: '127.0.0.1', port: 0, mailbox })
+    onTestFinished(() => server.close())
+    const [storage, copy] = [httpStorage({ url: server.url, address: openRoom }), copyOf('first')]
+    await put(storage, copy)
+    expect(await storage.listBeyond?.(box, [copyOf('other').id])).toEqual({ ids: [copy.id], copies: new Map() })
+  })
 
   it.each(['page', 'server'])("as the %s stores, replaces and is refused beside today's code", async (side) => {
     loaded ??= loadServerCode(release)

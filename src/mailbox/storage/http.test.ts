@@ -70,6 +70,16 @@ test.each([
   expect(() => mailbox(url)).not.toThrow('sesame')
 })
 
+test('[X5] a list names the copies that the page has, and takes those that come with its answer', async () => {
+  const ids = ['1', '2'].map((digit) => digit.repeat(64))
+  fetch.mockResolvedValueOnce(answer({ ids, copies: ids.map((one, i) => [one, i + 1]), bytes: 3 }, 'ABC'))
+  const { copies } = (await open().listBeyond?.(box, [id])) ?? {}
+  expect(sent('has')).toEqual([[id]])
+  expect(ids.map((one) => new TextDecoder().decode(copies?.get(one)))).toEqual(['A', 'BC'])
+  fetch.mockResolvedValueOnce(answer({ ids, copies: [7] as never }))
+  await expect(open().listBeyond?.(box, [])).rejects.toMatchObject({ reason: 'unreachable' })
+})
+
 describe('[X5] a put', () => {
   test.each([
     ['answers a list', true],

@@ -40,7 +40,9 @@ export function guarded(storage: ListingStorage, clock: Clock, isServer = false)
 
   const areIds = (ids: unknown): boolean => Array.isArray(ids) && ids.every((id) => typeof id === 'string')
   const isCopy = (bytes: unknown): boolean => !bytes || ArrayBuffer.isView(bytes)
+  const listBeyond = isServer && storage.listBeyond
   return {
+    ...(listBeyond && { listBeyond: (box, has) => within(answerWithin, 'list', () => listBeyond(box, has), Boolean) }),
     list: (box) => within(answerWithin, 'list', () => storage.list(box), areIds),
     get: (box, id) => within(answerWithin, 'get', () => download(box, id), isCopy),
     put: (box, id, bytes, replaces) =>

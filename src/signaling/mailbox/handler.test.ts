@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { listedBytesMax } from '../../shared/mailbox.js'
 import { type AnswerHead, headLine, mailboxContentType, mailboxQuery, type RequestHead } from '../mailbox-protocol.js'
 import type { Read } from './body.js'
 import { MailboxHandler, type MailboxRequest } from './handler.js'
@@ -65,6 +66,34 @@ function inPieces(body: Uint8Array, pieceBytes: number = body.length, pauseMs = 
 }
 
 const [a, b, c] = [copyOf('a', 100), copyOf('b\n', 100), copyOf('c', 101)]
+
+describe('[X5] a list that names the copies of its page', () => {
+  const list = (served: Served, has?: Copy[]): Promise<Reply> =>
+    served.ask(inPieces(bodyOf({ type: 'list', room: 'trip', token: 'trip', box, has: has?.map(({ id }) => id) })))
+
+  test('brings the others, and a list without that field brings none', async () => {
+    const served = new Served()
+    for (const copy of [a, b, c]) await served.put('trip', copy)
+    const { ids, copies, bytes, copy } = await list(served, [b])
+    expect(ids).toEqual([a.id, b.id, c.id])
+    expect(copies).toEqual([a, c].map(({ id, bytes }) => [id, bytes.length]))
+    expect([bytes, [...(copy ?? [])]]).toEqual([201, [...a.bytes, ...c.bytes]])
+    for (const has of [undefined, [a, b, c]]) expect((await list(served, has)).copy).toBeUndefined()
+  })
+
+  test('brings none if they are large, also if the store has guessed less, or if one fails', async () => {
+    const [served, large] = [new Served(), copyOf('large', listedBytesMax)]
+    const expectOnlyIds = async (has: Copy[]): Promise<void> =>
+      expect(await list(served, has)).toEqual({ ids: [a.id, large.id], copyBytes: expect.any(Number) })
+    for (const copy of [a, large]) await served.put('trip', copy)
+    expect((await list(served, [a])).bytes).toBe(listedBytesMax)
+    await expectOnlyIds([])
+    vi.spyOn(served.store, 'sizes').mockResolvedValue(new Map([a, large].map(({ id }) => [id, 1])))
+    await expectOnlyIds([])
+    vi.spyOn(served.store, 'get').mockRejectedValue(new Error('the disk has failed'))
+    await expectOnlyIds([large])
+  })
+})
 
 describe('[X5] for any requests', () => {
   const rooms = ['trip', '../trip', '\ud800', '\ufffd']
