@@ -159,6 +159,24 @@ describe.each(releasesFrom(oldestLive).filter(isDue).filter(isInHistory))("pages
     },
   )
 
+  it.each(['older', 'newer'])('[S1][R2] return beside the %s page, which has worked meanwhile', async (first) => {
+    const [one, other] = await codes(first)
+    const { enter } = openRoom(`return ${first}`)
+    const ben = await enter(one, 'ben')
+    const words: string[] = []
+    for (const [his, hers] of [
+      ['a', 'b'],
+      ['c', 'd'],
+      ['e', 'f'],
+    ] as const) {
+      await ben.add(his)
+      const ann = await enter(other, 'ann')
+      expect(await ann.add(hers)).toBe(words.push(his, hers))
+      for (const page of [ann, ben]) await page.expectToHave(words)
+      ann.kill()
+    }
+  })
+
   const partings = ['older', 'newer'].flatMap((first) => ['ann', 'ben'].map((absent) => [first, absent] as const))
   it.each(everyNth(partings, 2))(
     '[X9][X10] settle in one room, if the %s page leads and %s goes offline',

@@ -63,6 +63,22 @@ describe.each([
   })
 })
 
+it('[S1] a member that returns with its log is in as soon as a newcomer, and gets only what it lacks', async () => {
+  const { story, server, member, arrive } = await found('both')
+  await story.settle(member.page.room.store.set('old', 'x'.repeat(20_000)))
+  const timeOf = async (tab: SimTab, began = story.now): Promise<number> =>
+    story.until(() => isReady(tab)).then(() => story.now - began)
+  const first = arrive(null)
+  const asNewcomer = await timeOf(first)
+  await story.pass(3_000)
+  first.close()
+  await story.pass(30_000)
+  await story.settle(member.page.room.store.set('new', 1))
+  const { bytes } = server
+  expect((await timeOf(story.sim.openTab(first.browser))) - asNewcomer).toBeLessThan(roundTrip / 2)
+  expect(server.bytes - bytes).toBeLessThan(10_000)
+})
+
 describe.each(['log', 'snapshot', 'variables', 'document'] as const)('[F6] 600 KB of %s', (kind) => {
   const [values, valueBytes] = [10, 60_000]
 

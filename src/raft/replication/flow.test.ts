@@ -53,6 +53,18 @@ describe('flow control', () => {
     expect(indexesOf('b')).toEqual([raft.lastIndex])
   })
 
+  it('sends the rest at once to a new member whose log is reported to end at an index', () => {
+    const raft = leader({ maxAppendBytes: 250 })
+    propose(raft, 5)
+    drain(raft)
+    acknowledge(raft, 'b', raft.lastIndex)
+    drain(raft)
+    raft.proposeConfiguration(0, { ...raft.configuration, learners: ['d'] })
+    raft.reportEmpty('d', raft.lastIndex - 3)
+    const sent = only(drain(raft), 'append').flatMap(({ to, entries }) => (to === 'd' ? entries : []))
+    expect(sent.map(({ index }) => raft.lastIndex - index)).toEqual([2, 1])
+  })
+
   it('limits the bytes under way, and sends an entry above the limit alone', () => {
     const raft = leader({ maxAppendBytes: 250, maxInflightBytes: 350 })
     propose(raft, 6)
