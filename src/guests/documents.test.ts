@@ -31,6 +31,28 @@ it("[U8] an author's edits and cursor reach the room and other guests, and a rea
   expect([reader.errors, ann.errors]).toEqual([[], []])
 })
 
+it.for([
+  ['red; background: url(https://example.org/seen)', false],
+  ['URL(//example.org)', false],
+  ['image-set("//example.org" 1x)', false],
+  ['u\\72l(//example.org)', false],
+  [['url(//example.org)'], false],
+  ['#1d6fd133', true],
+  ['hsl(210 65% 40% / 20%)', true],
+  ['color-mix(in srgb, var(--own), rgba(0, 0, 0, 0.2))', true],
+])("a cursor's colour %j reaches other members and guests: %s", async ([color, isColor]) => {
+  const { ann, editor, open, network } = await createDesk()
+  const [bob, reader, author] = [await editor('bob', false), await open('reader'), await open('author')]
+
+  for (const { provider } of [bob, author])
+    provider.awareness.setLocalState({ user: { name: 'Al (url)', color, colorLight: color } })
+  await network.settle()
+
+  const user = { name: 'Al (url)', ...(isColor && { color, colorLight: color }) }
+  for (const { provider } of [ann, reader])
+    expect([...provider.awareness.getStates().values()].flatMap((state) => state['user'] ?? [])).toEqual([user, user])
+})
+
 it.for(['insert', 'delete'])("[U8] a reader's %s is refused with a notice", async (kind) => {
   const { ann, open, network } = await createDesk()
   const reader = await open('reader')

@@ -1,5 +1,6 @@
 /** What `comity/guests` and `comity/yjs` have in common. Neither may load the other's packages for an app that lacks them. */
 import { createEncoder, toUint8Array, writeVarString, writeVarUint } from 'lib0/encoding'
+import { onlyColors } from './cursor-colors.js'
 
 /** The origin of the Yjs transactions and awareness changes that come from a guest. */
 export const guestOrigin = 'comity:guest'
@@ -17,7 +18,7 @@ export function cursorUpdateOf(
   for (const { client, state } of states) {
     writeVarUint(encoder, client)
     writeVarUint(encoder, (meta.get(client)?.clock ?? 0) + 1)
-    writeVarString(encoder, state)
+    writeVarString(encoder, JSON.stringify(JSON.parse(state), onlyColors))
   }
   return toUint8Array(encoder)
 }

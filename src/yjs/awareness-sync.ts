@@ -5,6 +5,7 @@
 import type * as protocol from 'y-protocols/awareness'
 import type { Awareness } from 'y-protocols/awareness'
 import { ChannelError } from '../client/errors.js'
+import { onlyColors } from '../shared/cursor-colors.js'
 import { guestOrigin } from '../shared/guest-documents.js'
 import type { Timer } from '../shared/instant.js'
 import type { Context } from './context.js'
@@ -81,12 +82,13 @@ export class AwarenessSync {
   receive(update: Uint8Array, from: string): void {
     const { name, origin, fail } = this.#context
     const { applyAwarenessUpdate, modifyAwarenessUpdate } = this.#context.protocol
+    let checked = update
     try {
       // The decoder would read any object up to its `length`, and a huge one would block this thread for good.
       if (!ArrayBuffer.isView(update)) throw new TypeError('expected bytes')
       if (update.length === 0) this.#repeat()
       // Reads all of it, so that nothing of a damaged update is applied.
-      else modifyAwarenessUpdate(update, (state) => state)
+      else checked = modifyAwarenessUpdate(update, (state) => JSON.parse(JSON.stringify(state, onlyColors)))
     } catch (cause) {
       const text = `${from} sent a damaged awareness update for the Yjs document ${JSON.stringify(name)}`
       fail(new ChannelError(text, 'damaged', from, { cause }))
@@ -95,7 +97,7 @@ export class AwarenessSync {
     if (update.length === 0) return
     this.#from = from
     try {
-      applyAwarenessUpdate(this.#awareness, update, origin)
+      applyAwarenessUpdate(this.#awareness, checked, origin)
     } finally {
       this.#from = null
     }
