@@ -13,6 +13,9 @@ const audience = 'comity-signal'
 /** The shortest key, bytes: the size of the hash, as RFC 7518 demands. */
 const keyBytesMin = 32
 
+/** The results of `requireToken`. They know nothing of removals. */
+export const tokenChecks: WeakSet<Authorize> = new WeakSet()
+
 /** `crit` lists extensions that a reader has to know, and this one knows none. */
 const headerSchema = v.object({ alg: v.literal('HS256'), crit: v.optional(v.never()) })
 const secondsSchema = v.pipe(v.number(), v.finite())
@@ -53,7 +56,7 @@ export function createToken({ key, room, ttl }: TokenOptions): string {
  */
 export function requireToken(key: string): Authorize {
   const secret = keyBytesOf(key)
-  return ({ token }, room) => {
+  const authorize: Authorize = ({ token }, room) => {
     const claims = verifiedClaims(token, secret)
     if (!claims) return false
     const now = Date.now() / 1_000
@@ -62,6 +65,8 @@ export function requireToken(key: string): Authorize {
     const isForRoom = typeof claims.room === 'string' ? claims.room === room : claims.anyRoom === true
     return isCurrent && isForRoom && [claims.aud].flat().includes(audience)
   }
+  tokenChecks.add(authorize)
+  return authorize
 }
 
 /** Parses nothing before the signature is verified. */

@@ -8,6 +8,7 @@ import { findRedis, LocalRedis } from '../../../scripts/redis.js'
 import type { Enter } from '../protocol.js'
 import { Bench, enterMessage, Inbox } from '../test-kit.js'
 import type { SignalingServer, SignalingServerOptions } from './server.js'
+import { requireToken } from './token.js'
 
 type Frame = { type: string; [field: string]: unknown }
 
@@ -220,6 +221,8 @@ it('names a wrong option or argument', async (context) => {
   await expect(start({ userOf: 'ann' as never })).rejects.toThrow('userOf: expected a function')
   await expect(bench.server({ userOf })).rejects.toThrow('expected authorize')
   await expect(bench.server({ userOf, authorize: () => true })).rejects.toThrow('expected stateFile, redis or keep')
+  // A token from before a removal would let its user in again.
+  await expect(start({ authorize: requireToken('k'.repeat(32)) })).rejects.toThrow('expected your own authorize')
   await expect((await bench.server()).removeUser('room', 'bob')).rejects.toThrow('expected a server with userOf')
   const server = await start()
   await expect(server.removeUser('', 'bob')).rejects.toThrow('room: expected')
