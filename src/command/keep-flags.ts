@@ -12,7 +12,8 @@ export const keepFlags = {
 } as const
 
 export const keepHelp = `  --keep DIRECTORY     stays in every room as a member, and stores it there. Needs
-                       lmdb, node-datachannel, and beyond loopback tokens or --public
+                       lmdb, node-datachannel, yjs, and beyond loopback tokens
+                       or --public
   --voters all|keepers which members vote. With keepers, locks work whichever
                        browsers have gone, and wait while the server is down   default all
   --secrets FILE       has a line SECRET NAME for each private room to keep

@@ -26,8 +26,7 @@ const help = `comity keep DIRECTORY --signaling URL --room NAME... [options]
 
 Stays in these rooms as a member, and stores them in DIRECTORY. So a page finds what
 was written while it was closed. While it is down, no page founds these rooms again:
-see comity free --help. Needs the packages lmdb and node-datachannel,
-and yjs for Yjs documents.
+see comity free --help. Needs the packages lmdb, node-datachannel and yjs.
 
   --signaling URL      the server that the pages use; repeatable
   --room NAME...       the rooms to keep; repeatable              default all of --secrets

@@ -22,10 +22,12 @@ import { roomKeyOf } from '../storage/lmdb/identities.js'
 import { logEndIn } from '../storage/lmdb/log.js'
 import { type Key, keyPartOf } from '../storage/lmdb/records.js'
 import { Deletions, finishDeletions, type RoomPlace } from './keep-deletions.js'
-import { type DocumentMetrics, KeeperDocuments, type KeeperDocumentsOptions } from './keep-documents.js'
+import { type DocumentMetrics, KeeperDocuments, type KeeperDocumentsOptions, loadYjs } from './keep-documents.js'
 import { guardCallbacks } from './keep-guard.js'
 
-interface DirectoryOptions extends Pick<KeeperDocumentsOptions, 'log'> {
+interface DirectoryOptions {
+  /** Gets a line that is about the whole keeper. */
+  log(line: string): void
   /** `bytes`: with so many in the directory, no new document is stored. */
   readonly limits: KeeperDocumentsOptions['limits'] & { readonly bytes: number }
 }
@@ -42,11 +44,11 @@ export class KeeperDirectory {
   /** The Yjs documents that have gone with their rooms since the start. */
   #erasedDocuments = 0
 
-  private constructor(directory: Directory, options: DirectoryOptions) {
+  private constructor(directory: Directory, options: DirectoryOptions, yjs: KeeperDocumentsOptions['yjs']) {
     this.#directory = directory
     const { limits, log } = options
     const reachedLimit = () => (this.bytes >= limits.bytes ? { limit: 'bytes', value: limits.bytes } : null)
-    this.documents = new KeeperDocuments(directory, { limits, log, reachedLimit })
+    this.documents = new KeeperDocuments(directory, { limits, yjs, reachedLimit })
     this.#stored = new Set(directory.read((records) => records.list(['kept'])).map(({ key }) => String(key[1])))
     this.#deletions = new Deletions(directory)
     this.#unguard = guardCallbacks(log)
@@ -54,22 +56,23 @@ export class KeeperDirectory {
 
   /**
    * Rejects with a `StorageError` if the directory is in use, read-only, full or damaged, or `lmdb`
-   * is missing, and with an `UnsupportedError` without `node-datachannel`.
+   * or `yjs` is missing, and with an `UnsupportedError` without `node-datachannel`.
    */
   static async open(path: string, options: DirectoryOptions): Promise<KeeperDirectory> {
     // Without direct links a lone page would need the server for each write.
     if (isMainThread && !(await loadWebRtc()))
       throw new UnsupportedError(
         'webrtc',
-        webRtcFault() ?? 'a keeper needs two more packages: run `npm install lmdb node-datachannel`',
+        webRtcFault() ?? 'a keeper needs three more packages: run `npm install lmdb node-datachannel yjs`',
       )
+    const yjs = await loadYjs()
     let directory: Directory | undefined
     try {
       directory = await Directory.open(resolve(path))
       await finishDeletions(directory).catch(({ message }: Error) =>
         options.log(`deleted rooms are not erased yet: ${message}`),
       )
-      return new KeeperDirectory(directory, options)
+      return new KeeperDirectory(directory, options, yjs)
     } catch (error) {
       await directory?.close()
       throw errorOf(storageFailure(error, 'the keeper could not begin'))

@@ -14,8 +14,7 @@ import { type HeldDocument, KeptProvider, type KeptProviderOptions } from './kep
 export const defaultDocumentLimits: DocumentLimits = { documents: 1_000, documentBytes: documentBytesMax }
 
 export interface KeeperDocumentsOptions extends Pick<KeptDocumentsOptions, 'limits' | 'reachedLimit'> {
-  /** Gets a line that is about the whole keeper. */
-  log(line: string): void
+  readonly yjs: KeeperYjs
 }
 
 export interface DocumentMetrics {
@@ -38,7 +37,6 @@ export class KeeperDocuments {
   readonly #directory: Directory
   readonly #options: KeeperDocumentsOptions
   readonly #rooms = new Set<KeptDocuments>()
-  #yjs: Promise<KeeperYjs | null> | undefined
   #stored: number
   #refused = 0
 
@@ -62,7 +60,7 @@ export class KeeperDocuments {
       clock: connection.clock,
       storage: new LmdbDocuments(this.#directory, localName, () => this.#stored++),
       isPaced,
-      loadYjs: () => (this.#yjs ??= this.#loadYjs()),
+      loadYjs: async () => this.#options.yjs,
       log,
       onRefused: () => this.#refused++,
     })
@@ -75,7 +73,7 @@ export class KeeperDocuments {
       const held = protocol && (await room.hold(name))
       if (!held)
         throw new StorageError(
-          'document() needs an open room and two packages: run `npm install yjs y-protocols`',
+          'document() needs an open room and a package: run `npm install y-protocols`',
           'unavailable',
         )
       const { channels, clock } = connection
@@ -88,18 +86,17 @@ export class KeeperDocuments {
     }
     return { open, endPace, close: () => room.close().finally(() => this.#rooms.delete(room)) }
   }
+}
 
-  /** Runs when a page first opens a document, so that other apps need no `yjs` and hear nothing of it. */
-  async #loadYjs(): Promise<KeeperYjs | null> {
-    try {
-      const yjs = await import('yjs')
-      requireFeatures('yjs', '13.5.28', { decodeUpdate: yjs.decodeUpdate })
-      return yjs
-    } catch (cause) {
-      const remedy = loadFaultOf('yjs', cause)?.message ?? 'run `npm install yjs`'
-      this.#options.log(`Yjs documents are not kept: ${remedy}, and start the keeper again`)
-      return null
-    }
+/** Rejects with a `StorageError` that names the remedy. A keeper that started without the package would lose documents. */
+export async function loadYjs(): Promise<KeeperYjs> {
+  try {
+    const yjs = await import('yjs')
+    requireFeatures('yjs', '13.5.28', { decodeUpdate: yjs.decodeUpdate })
+    return yjs
+  } catch (cause) {
+    const remedy = loadFaultOf('yjs', cause)?.message ?? 'run `npm install yjs`'
+    throw new StorageError(`a keeper stores Yjs documents too: ${remedy}`, 'unavailable')
   }
 }
 

@@ -190,21 +190,16 @@ it(
 )
 
 it(
-  'a keeper without yjs says so once, and holds up no script',
+  'a keeper without yjs does not start',
   async () => {
     const bare = new Project()
     try {
       await bare.install(tarball, 'lmdb', 'node-datachannel')
-      const { line: url, errors } = await startKeeper('rooms', { cwd: bare.folder })
-      const work = `text.insert(0, 'k'); console.log(JSON.stringify(await provider.flush()))`
-      for (let visit = 0; visit < 2; visit++)
-        expect(await project.node(script(url, work))).toMatchObject({
-          status: 0,
-          text: '0\n{"pages":[],"keepers":[]}\n',
-        })
-      expect(errors).toEqual([startLine, expect.stringContaining('Yjs documents are not kept: run `npm install yjs`')])
+      const args = ['signal', '--port', '0', '--public', '--keep', 'rooms']
+      const { status, text } = await bare.try('npm', 'exec', '--no', '--', 'comity', ...args)
+      expect(status).toBe(1)
+      expect(text).toContain('a keeper stores Yjs documents too: run `npm install yjs`')
     } finally {
-      await Promise.all([...running].map((child) => stop(child, 'SIGKILL')))
       await bare.remove()
     }
   },

@@ -328,7 +328,7 @@ describe('in Node', () => {
     const args = ['signal', '--port', '0', '--public', '--keep', 'rooms']
     const { status, text } = await consumer.try('npm', 'exec', '--no', '--', 'comity', ...args)
     expect(status).toBe(1)
-    expect(text).toContain('run `npm install lmdb node-datachannel`\n')
+    expect(text).toContain('run `npm install lmdb node-datachannel yjs`\n')
   })
 
   it('installs no client of Redis, and names the command for it', async () => {

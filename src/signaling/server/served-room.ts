@@ -36,7 +36,7 @@ export interface ServedRoom {
   readonly guests: MemberType<'guests'>
   /**
    * Opens a Yjs document from the keeper's disk, until the room closes. Rejects with `TypeError` or `LimitExceededError`
-   * for a wrong name, with `StorageError` without the packages `yjs` and `y-protocols`, and with the reason of `signal`.
+   * for a wrong name, with `StorageError` without the package `y-protocols`, and with the reason of `signal`.
    */
   readonly document: <D extends object = object>(name: string) => Promise<ServedDocument<D>>
   /** Aborts when the room closes. Also aborts when a fault replaces the peer or a document, and then `serve` runs again. */

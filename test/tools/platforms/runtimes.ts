@@ -10,7 +10,7 @@ import { fromConda } from './conda.js'
 export function runtime(spec: string, program: string, ...args: readonly string[]): Tool {
   const { devDependencies } = readOwnManifest()
   return {
-    packages: ['lmdb', 'node-datachannel'].map((name) => `${name}@${devDependencies[name]}`),
+    packages: ['lmdb', 'node-datachannel', 'yjs'].map((name) => `${name}@${devDependencies[name]}`),
     async check(project) {
       const path = join(await fromConda(project, spec), program)
       project.write('main.js', readFileSync(new URL('runtime-program.js', import.meta.url), 'utf8'))
