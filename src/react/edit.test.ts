@@ -101,14 +101,25 @@ it.each(['a sleep', 'a sleep and a change', 'a revocation'])('a saved text is no
 })
 
 it('does not bring a deleted key back before `finish`', async () => {
-  const { ben, field, run, type, stored } = await open()
+  const { room, ben, field, run, type, stored } = await open()
   await type('box')
   await run(ben.store.delete('k'))
   await type('es', 3_000)
   expect([field.state, await run(field.finish()), await stored()]).toEqual(['lost', false, undefined])
-  expect([field.value, field.draft]).toEqual(['', 'es'])
+  expect([field.value, field.draft]).toEqual(['', 'boxes'])
+  await run(room.unmerged.loaded)
+  expect(room.unmerged.current).toMatchObject([{ value: 'boxes' }])
   await type('new')
   expect(await stored()).toBe('new')
+})
+
+it('lists a deleted text beside the one that she begins after a pause', async () => {
+  const { room, ben, field, run, type } = await open()
+  await type('box', 3_000)
+  await run(ben.store.delete('k'))
+  await type('es')
+  await run(room.unmerged.loaded)
+  expect([field.draft, room.unmerged.current.map(({ value }) => value)]).toEqual(['es', ['box', 'es']])
 })
 
 it.each(everyNth([10, 400, 0, 30, 50], 3))(

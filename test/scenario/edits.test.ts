@@ -6,7 +6,6 @@ import { abroad, accepted, get, lease, night, ready, set, visit } from './apart.
 import { Story } from './story.js'
 
 const defaults = { defaults: '2027-02' } as const
-const resume = { resume: true }
 /** Times after a change, ms. Ann's round trip takes 80. */
 const instants = everyNth([50, 0, 20, 40, 80, 100], 6)
 
@@ -28,10 +27,10 @@ async function meet(seed: string) {
 
 const faults = ['an outage', 'a replaced worker', 'a merge', 'a merge within the lease', 'a merge between two keys']
 
-describe.each(faults)('[S18] an edit with `resume`, through %s', (fault) => {
+describe.each(faults)('[S18] an edit through %s', (fault) => {
   async function typeThrough(instant: number, keyOfBen: string) {
     const { story, ann, ben, cy, room, shown } = await meet(`${fault} ${instant}`)
-    const edit = editKey<string>(room.store, 'k', resume)
+    const edit = editKey<string>(room.store, 'k')
     const typed = ['>']
     const type = async (keys: number, pause: number) => {
       for (let key = 0; key < keys && edit.state !== 'lost'; key++) {
@@ -79,10 +78,10 @@ describe.each(faults)('[S18] an edit with `resume`, through %s', (fault) => {
 describe('[S18] an edit', () => {
   it("keeps its place before the page's later edit and write while it resumes", async () => {
     const { story, ann, ben, cy, room } = await meet('order')
-    const first = editKey<string>(room.store, 'k', resume)
+    const first = editKey<string>(room.store, 'k')
     await story.until(() => first.state === 'held')
     story.cutOff(ann, [ben, cy])
-    const calls = [first, editKey<string>(room.store, 'k', resume)].map((edit, i) => {
+    const calls = [first, editKey<string>(room.store, 'k')].map((edit, i) => {
       edit.update((text) => `${text}${i}`)
       return edit.finish()
     })
@@ -94,7 +93,7 @@ describe('[S18] an edit', () => {
 
   it('does not wait for a page that has taken its lock in an outage', async () => {
     const { story, ann, ben, cy, room } = await meet('taken')
-    const edit = editKey<string>(room.store, 'k', resume)
+    const edit = editKey<string>(room.store, 'k')
     await story.until(() => edit.state === 'held')
     story.cutOff(ann, [ben, cy])
     edit.update(() => 'of Ann')
@@ -104,7 +103,7 @@ describe('[S18] an edit', () => {
     expect(edit).toMatchObject({ state: 'lost', draft: 'of Ann', error: { name: 'LockLostError' } })
   })
 
-  describe.each([{}, resume])('with %o', (options) => {
+  describe.each([{}, { resume: false }])('with %o', (options) => {
     it.each([...instants, 1_000])('is lost if its key is deleted %i ms after a move', async (instant) => {
       const { story, ben, room, shown } = await meet(`deleted ${instant}`)
       const edit = editKey<string>(room.store, 'k', options)
@@ -137,7 +136,7 @@ describe('[S18] an edit', () => {
   })
 })
 
-describe("[S18] an edit outlasts its page's own deletion", () => {
+describe("[S18] its page's own deletion ends an edit, and the next edit creates the key", () => {
   let messages = 0
   const deletions: Record<string, (store: Store) => Promise<unknown>> = {
     delete: (store) => store.delete('k'),
@@ -159,20 +158,28 @@ describe("[S18] an edit outlasts its page's own deletion", () => {
       ),
     )('%i ms apart, after %i changes', async (pause, changes) => {
       const { story, ben, room } = await meet(`own ${name} ${pause}`)
-      const edit = editKey<string>(room.store, 'k')
-      const type = (letter: string) => () => edit.update((text = '') => text + letter)
-      const clear = () => void remove(room.store)
+      const edits = [editKey<string>(room.store, 'k')]
+      const type = (letter: string) => () => edits.at(-1)?.update((text = '') => text + letter)
+      const clear = () => {
+        void remove(room.store)
+        edits.at(-1)?.update(() => 'too late')
+        edits.push(editKey<string>(room.store, 'k'))
+      }
       for (const call of [...(changes ? [type('a')] : []), clear, type('b'), clear, type('c'), type('d')]) {
         call()
         if (pause) await story.pass(pause)
       }
-      expect([await story.settle(edit.finish()), await get(story, ben, 'k')]).toEqual([true, 'cd'])
+      await story.pass(1_000)
+      expect([edits.map(({ state }) => state), await get(story, ben, 'k')]).toEqual([
+        ['finished', 'finished', 'held'],
+        'cd',
+      ])
     })
   })
 
   it.each(['before an outage', 'in an outage', 'before a merge'])('%s', async (when) => {
     const { story, ann, ben, cy, room } = await meet(when)
-    const edit = editKey<string>(room.store, 'k', resume)
+    const edit = editKey<string>(room.store, 'k')
     // A deletion that has waited past its lock's lease may reject.
     let left = ''
     const clearIf = (now: boolean) => now && void room.store.delete('k').catch(() => (left = 'sent'))
@@ -189,14 +196,19 @@ describe("[S18] an edit outlasts its page's own deletion", () => {
     await set(story, ben, 'another key', 'of Ben')
     story.heal()
     await story.pass(2 * lease)
-    edit.update((text = '') => `${text}next`)
-    expect([await story.settle(edit.finish()), await get(story, ben, 'k')]).toEqual([true, `${left}next`])
+    const next = editKey<string>(room.store, 'k')
+    next.update((text = '') => `${text}next`)
+    expect([edit.state, await story.settle(next.finish()), await get(story, ben, 'k')]).toEqual([
+      'finished',
+      true,
+      `${left}next`,
+    ])
   })
 
-  it("and is still lost to another page's", async () => {
+  it("which is still lost to another page's", async () => {
     const { story, ben, room } = await meet('both')
+    void room.store.delete('k')
     const edit = editKey<string>(room.store, 'k')
-    await story.settle(room.store.delete('k'))
     edit.update(() => 'again')
     await story.pass(500)
     await story.settle(ben.page.room.store.delete('k'))
@@ -222,7 +234,7 @@ describe("[S15] a write in a visit's first seconds outlasts `leave()`", () => {
     if (late) story.sim.registrar?.goDown()
     const { room } = visit(story, defaults, ann).page
     await story.pass(at)
-    const edit = editKey<string>(room.store, 'k', resume)
+    const edit = editKey<string>(room.store, 'k')
     edit.update((text) => `${text}!`)
     const calls = story.watch(Promise.all([room.store.update('ticked', () => true), room.store.set('seen', true)]))
     const left = room.leave()

@@ -95,7 +95,8 @@ class Writer {
   }
 
   async #change(add: (marks?: Marks) => Marks) {
-    this.#edit ??= editKey<Marks>(this.#room.store, 'edited')
+    // An edit that resumes shows its own text instead, whatever is confirmed (S18).
+    this.#edit ??= editKey<Marks>(this.#room.store, 'edited', { resume: false })
     this.#edit.update(add)
     for await (const state of this.#edit) {
       if (state === 'finished') return

@@ -136,9 +136,9 @@ describe('[S18] an edit', () => {
     expect(seen).toEqual(['old', 'old, Cy', 'old, Cy!', 'of Ann'])
   })
 
-  it('is unsure and then lost in an outage, and keeps the draft', async () => {
+  it('without `resume` is unsure and then lost in an outage, and keeps the draft', async () => {
     const { story, ann, ben, cy, store, seen, stored } = await open('lost')
-    const edit = editKey<string>(store, 'k')
+    const edit = editKey<string>(store, 'k', { resume: false })
     const states = vi.fn()
     edit.subscribe(states)
     edit.update(() => 'saved')

@@ -140,7 +140,9 @@ export class LastingChecker {
         listed: (listedOf.get(key) ?? []).map(({ value }) => String(value)),
       }
       if (!this.forgotten.isAny) checkKept(world, box)
-      if (!this.#isFlooded) checkConflicts(world, box)
+      // A refused or lost edit lists its value without a merge.
+      const merged = (listedOf.get(key) ?? []).filter(({ id }) => !id.startsWith('draft:'))
+      if (!this.#isFlooded) checkConflicts(world, { ...box, listed: merged.map(({ value }) => String(value)) })
     }
     if (stored('left') !== stored('right')) world.convict('torn-write', 'half of a transaction was carried')
     const sums = [
