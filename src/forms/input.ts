@@ -33,7 +33,9 @@ export function hearInput(
   }
 
   function afterHandlers(event: Event): void {
-    if (event === input?.event) queueMicrotask(() => event === input?.event && save())
+    // Frameworks read a choice only at its `change`.
+    if (event !== input?.event || (event.type === 'input' && isChoice(input.shared.control))) return
+    queueMicrotask(() => event === input?.event && save())
   }
 
   function hear(event: Event): void {
@@ -55,8 +57,7 @@ export function hearInput(
     // The timer is for an event that a handler stops or prevents.
     input ??= { shared, event, resume: pauseDrawing(), timer: setTimeout(save) }
     input.event = event
-    if (type === 'change' || (type === 'input' && !isChoice(control)))
-      control.getRootNode().addEventListener(type, afterHandlers, { signal })
+    if (type !== 'click') control.getRootNode().addEventListener(type, afterHandlers, { signal })
   }
 
   for (const type of ['click', 'input', 'change']) element.addEventListener(type, hear, { capture: true, signal })
