@@ -14,10 +14,11 @@ import { createSignalingServer } from '../../src/signaling/index.js'
 
 const builtLibrary: Plugin = {
   name: 'built-library',
-  setup: ({ onResolve }) => onResolve({ filter: /^comity$/ }, () => ({ path: '/comity/index.js', external: true })),
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /^comity(\/forms)?$/ }, ({ path }) => ({ path: `/${path}/index.js`, external: true })),
 }
 
-/** Lets chess run without Vite: its page names a `.ts` file, and its `openRoom` expects the server at `/signal`. */
+/** Lets an app run without Vite: its page names a `.ts` file, and its `openRoom` expects the server at `/signal`. */
 const inPlaceOfVite: Plugin = {
   name: 'in-place-of-vite',
   setup({ onResolve, onLoad }) {
@@ -41,7 +42,7 @@ async function serve(port: string | undefined): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'comity-examples-'))
   const mailbox = { directory: mkdtempSync(join(tmpdir(), 'comity-mailbox-')) }
   for (const path of [folder, mailbox.directory]) process.on('exit', () => rmSync(path, { recursive: true }))
-  await buildSite(join(folder, 'comity'), ['src/index.ts', 'src/app/index.ts'])
+  await buildSite(join(folder, 'comity'), ['src/index.ts', 'src/app/index.ts', 'src/forms/index.ts'])
   const signaling = await createSignalingServer({ host: '127.0.0.1', port: 0, mailbox })
   const examples = await context({
     absWorkingDir: join(root, 'examples'),
