@@ -70,6 +70,14 @@ const stories: Record<string, Story> = {
     await a.reload()
     await shows(b, 'This page hosts')
   },
+  async forms(a, b) {
+    await press(a, 'Add a section')
+    await field(a).fill('Monday')
+    await follow(a, b, 'Remove', 'Remove', 'Ben')
+    await expect(field(b)).toHaveValue('Monday')
+    await press(b, 'Remove')
+    await expect(field(a)).toHaveCount(0)
+  },
   async games(a, b) {
     await press(a, 'Sit down')
     await follow(a, b, 'Players: Ann', 'Players: Ann', 'Ben')
@@ -130,9 +138,11 @@ const stories: Record<string, Story> = {
   'private-rooms': (a, b) => follow(a, b, 'Open http', '2 people are here'),
   queues: (a, b) => follow(a, b, 'Results: 1', 'Results: 2'),
   async react(a, b) {
-    await field(a).fill('Monday')
-    await follow(a, b, 'Likes: 0', 'Ann is editing', 'Ben')
-    await expect(field(b)).toHaveValue('Monday')
+    await follow(a, b, 'Likes: 0', 'Likes: 0', 'Ben')
+    await expect(field(a)).toBeEditable()
+    await field(a).press('M')
+    await shows(b, 'Ann is editing')
+    await expect(field(b)).toHaveValue('M')
     await expect(field(b)).not.toBeEditable()
     for (const name of ['Likes', 'Finish']) for (const page of [a, b]) await press(page, name)
     for (const page of [a, b]) await shows(page, 'Likes: 2Finish item 2')

@@ -3,6 +3,7 @@ import type { JoinOptions, Room } from '../../src/index.js'
 import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
 import { createNetwork } from '../../src/testing/index.js'
 import { abroad, allInOne, night, ready, set, storeOf, visit } from '../scenario/apart.js'
+import { formPage, typeInto } from './form-page.js'
 import {
   blankPage,
   blockOf,
@@ -92,11 +93,15 @@ it('a room without a title shows the default, and stores none', async () => {
 it('a title that is typed offline shows at once, and is listed if it collides', async () => {
   const { network, done, until } = await planWitnessedTrip()
   const open = async (browser: string) => {
-    const given = { join: network.page(browser).join }
-    type Shown = { room: Room; input: { value: string; oninput(): Promise<unknown> } }
+    const given = { join: network.page(browser).join, document: formPage() }
+    type Shown = { room: Room; input: HTMLInputElement }
     const { room, input } = await done(evaluate<Shown>(blockOf(manual, 'Our trip'), given, '{ room, input }'))
-    await until(() => input.value === 'Our trip')
-    return { room, input, type: (value: string) => done(Object.assign(input, { value }).oninput()) }
+    await until(() => input.value === 'Our trip' && !input.readOnly)
+    const type = (text: string) => {
+      typeInto(input, text)
+      return network.advance(1_000)
+    }
+    return { room, input, type }
   }
   const [ann, ben] = [await open('ann'), await open('ben')]
   await network.advance(3_000)

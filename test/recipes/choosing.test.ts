@@ -1,10 +1,10 @@
-import { JSDOM } from 'jsdom'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { Doc } from 'yjs'
 import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { ComityProvider } from '../../src/yjs/index.js'
 import { codeIn, tableOf } from './blocks.js'
+import { formPage, typeInto } from './form-page.js'
 import { blockOf, countPeople, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
 
 const page = 'docs/guide/choosing.md'
@@ -39,16 +39,13 @@ it('each call works or waits offline as its row says, and succeeds when the page
 async function planQuiz() {
   const trip = await planWitnessedTrip()
   async function open(browser: string) {
-    const [{ document, Event }, tab] = [new JSDOM().window, trip.network.page(browser)]
+    const [document, tab] = [formPage(), trip.network.page(browser)]
     const setTimeout = vi.fn()
     await trip.done(evaluate(blockOf(page, 'buzzer'), { document, join: tab.join, setTimeout }))
     const input = document.querySelector('input') as HTMLInputElement
     const button = document.querySelector('button') as HTMLButtonElement
-    const type = (text: string): void => {
-      input.value = text
-      input.dispatchEvent(new Event('input'))
-    }
-    await trip.until(() => !input.disabled)
+    const type = (text: string): void => typeInto(input, text)
+    await trip.until(() => !input.readOnly)
     const says = (label: string) => trip.until(() => button.textContent === label)
     return { tab, input, type, button, says, endAnswer: () => setTimeout.mock.lastCall?.[0]() }
   }

@@ -8,6 +8,7 @@ import { checkOptions } from '../../src/app/options.js'
 import { namesOf } from '../../src/app/people.js'
 import { peerOf } from '../../src/client/entry-peer.js'
 import { checkJoin, type Joining } from '../../src/client/options.js'
+import * as forms from '../../src/forms/index.js'
 import * as comity from '../../src/index.js'
 import { mailbox } from '../../src/mailbox/index.js'
 import type { Timer } from '../../src/shared/instant.js'
@@ -76,7 +77,7 @@ export function blankPage(): Document {
 /**
  * Runs a block as the body of an async function, without a tab. Resolves with the expression
  * `result`, which is evaluated after the last line and sees the block's own names. Imports come
- * from `given`, or else from `comity` and `comity/app`. `openRoom` calls the given `join`, and names its person `yourName`.
+ * from `given`, or else from `comity`, `comity/app` and `comity/forms`. `openRoom` calls the given `join`, and names its person `yourName`.
  */
 export function evaluate<T = unknown>(block: Block, given: Given, result = 'undefined'): Promise<T> {
   const names: Record<string, unknown> = { ...given }
@@ -90,7 +91,7 @@ export function evaluate<T = unknown>(block: Block, given: Given, result = 'unde
     .replace(/^import (type )?\{([^}]*)\} from '.*$/gm, (_line, isType, list: string) => {
       for (const name of list.split(',').map((item) => item.trim())) {
         if (isType || !name || name.startsWith('type ')) continue
-        names[name] ??= (comity as Given)[name] ?? (app as Given)[name]
+        names[name] ??= (comity as Given)[name] ?? (app as Given)[name] ?? (forms as Given)[name]
         if (names[name] === undefined) throw new Error(`${block.at} imports ${name}, which the test does not give`)
       }
       return ''

@@ -13,6 +13,7 @@ import * as hooks from '../../src/react/index.js'
 import { eventually, render, type View } from '../../src/react/test-render.js'
 import { replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
+import { formPage, typeInto as type } from './form-page.js'
 import { blockOf, evaluate, guideOptions, guideRoom, itRunsEveryBlock } from './harness.js'
 
 // Only the DOM of jsdom: as an environment it also replaces `URL` and `Uint8Array`, which esbuild and the harness need.
@@ -29,6 +30,7 @@ let own: comity.Room
 let other: comity.Room
 
 beforeEach(async () => {
+  formPage(document)
   network = createNetwork()
   const mine = network.page()
   mine.install()
@@ -46,12 +48,6 @@ function renderIn(room: comity.Room, node: React.ReactNode): View {
   return render(React.createElement(hooks.RoomProvider, { room }, node))
 }
 
-/** Sets the text past React's own record of it, as a key does. */
-function type(input: Element | null, text: string): void {
-  Reflect.set(HTMLInputElement.prototype, 'value', text, input)
-  input?.dispatchEvent(new window.Event('input', { bubbles: true }))
-}
-
 it('the agenda has one editor at a time, counts each like, and goes on when both are ready', async () => {
   const drawn = vi.fn()
   await evaluate(blockOf(manual, 'function Agenda('), {
@@ -67,12 +63,13 @@ it('the agenda has one editor at a time, counts each like, and goes on when both
     React.createElement(await component('Agenda')),
   )
   const [field, theirField] = [mine, theirs].map(({ element }) => element.querySelector('input'))
+  await network.settle()
   await eventually(() => expect(field?.readOnly).toBe(false))
-  type(field ?? null, 'mine')
+  type(field, 'mine')
   expect(field?.value).toBe('mine')
   await eventually(() => expect([theirField?.value, theirField?.readOnly]).toEqual(['mine', true]))
-  await theirs.until(/^Ann is editing/)
-  field?.dispatchEvent(new window.Event('focusout', { bubbles: true }))
+  await eventually(() => expect(theirField?.dataset['editor']).toBe('Ann'))
+  field?.blur()
   await eventually(() => expect(theirField?.readOnly).toBe(false))
   for (const { element } of [mine, theirs]) {
     await eventually(() => expect(element.querySelector(':disabled')).toBeNull())
@@ -143,17 +140,18 @@ it('an offline text of the agenda that has collided is listed for the bar', asyn
   const phone = await network.page('phone').join(guideRoom, guideOptions)
   const { element } = renderIn(phone, React.createElement(await component('Agenda')))
   const field = () => element.querySelector('input')
+  await network.settle()
   await eventually(() => expect(field()?.readOnly).toBe(false))
   network.goOffline('phone')
   await network.advance(4_000)
   type(field(), 'mine')
   await network.advance(2_000)
-  field()?.dispatchEvent(new window.Event('focusout', { bubbles: true }))
+  field()?.blur()
   await other.store.set('title', 'theirs')
   network.goOnline('phone')
   await network.advance(8_000)
   await eventually(() => expect(phone.unmerged.current).toMatchObject([{ key: 'title', value: 'mine' }]))
-  expect(field()?.value).toBe('theirs')
+  await eventually(() => expect(field()?.value).toBe('theirs'))
 })
 
 it("a guest's board follows the title, and says when it is not live or has ended", async () => {
@@ -249,7 +247,7 @@ it("Vue's composable follows a changing source, and ends with its scope", async 
   expect(title?.value).toBe('second')
 })
 
-it("Svelte's component shares its field in both directions", async () => {
+it("Svelte's component shares its likes in both directions", async () => {
   const [, source = ''] = /```svelte\r?\n(.*?)```/s.exec(readFileSync(join(root, 'docs/guide/react.md'), 'utf8')) ?? []
   const { code } = compile(source, { name: 'Title' }).js
   const { outputFiles } = await build({
@@ -262,11 +260,11 @@ it("Svelte's component shares its field in both directions", async () => {
   const module = { exports: {} as typeof import('svelte') & { default: import('svelte').Component<object> } }
   compileFunction(outputFiles[0]?.text ?? '', ['module', 'require'])(module, () => comity)
   const target = document.body.appendChild(document.createElement('div'))
-  const mounted = module.exports.mount(module.exports.default, { target, props: { room: own, name: 'title' } })
-  await other.variable('title').set('theirs')
-  await eventually(() => expect(target.querySelector('input')?.value).toBe('theirs'))
-  type(target.querySelector('input'), 'mine')
-  await eventually(() => expect(other.variable('title').current).toBe('mine'))
+  const mounted = module.exports.mount(module.exports.default, { target, props: { room: own, name: 'likes' } })
+  await other.store.set('likes', 4)
+  await eventually(() => expect(target.textContent).toContain('Likes: 4'))
+  target.querySelector('button')?.click()
+  await eventually(async () => expect((await other.store.get('likes'))?.value).toBe(5))
   expect(target.textContent).toContain('Ready')
   await own.leave()
   await eventually(() => expect(target.textContent).toContain('Not ready'))

@@ -1,9 +1,8 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { WatchPosition } from '../../src/index.js'
-import { planTrip, planWitnessedTrip } from '../../src/mailbox/test-trip.js'
+import { planTrip } from '../../src/mailbox/test-trip.js'
 import { createNetwork } from '../../src/testing/index.js'
 import {
-  blankPage,
   blockOf,
   evaluate,
   failing,
@@ -45,81 +44,26 @@ it('pages that add to the score at once lose no point, and each shows the sum', 
   expect(button.textContent).toBe('Score: 4')
 })
 
-/** Two pages with the notes, which have one section. */
-async function openNotes(seed: string) {
-  const { story, a, b } = await threeTabs(seed)
-  const open = async (tab: typeof a, yourName: string) => {
-    const document = blankPage()
-    await story.run(tab, block('editKey'), { document, yourName })
-    const field = (index = 0) => document.querySelectorAll('textarea')[index] as HTMLTextAreaElement
-    return {
-      field,
-      texts: () => [...document.querySelectorAll('textarea')].map(({ value }) => value),
-      hint: () => document.querySelector('p')?.textContent,
-      type: (value: string, index = 0) => Object.assign(field(index), { value }).oninput?.(null as never),
-      press: (text: string) =>
-        [...document.querySelectorAll('button')].find((one) => one.textContent === text)?.click(),
-    }
+it('of two people who grab the box at once, one moves it, and the other is asked nothing', async () => {
+  const { story, a, b } = await threeTabs('box')
+  type Drag = { grab(): void; move(place: object): void; drop(): Promise<boolean> }
+  const open = async (tab: typeof a) => {
+    const show = vi.fn()
+    return { show, ...(await story.run<Drag>(tab, block('editKey'), { show }, '{ grab, move, drop }')) }
   }
-  const [ann, ben] = [await open(a, 'Ann'), await open(b, 'Ben')]
-  ann.press('Add a section')
+  const people = [await open(a), await open(b)]
+  await story.settle(a.page.room.store.set('box', { x: 0, y: 0 }))
   await story.pass(500)
-  return { story, ann, ben }
-}
-
-it('of two people who type into a section at once, one gets a section of her own, and an idle edit ends', async () => {
-  const { story, ann, ben } = await openNotes('sections')
-  const first = Date.now()
-  await vi.waitUntil(() => Date.now() > first, { interval: 1 })
-  ben.press('Add a section')
-  await story.pass(500)
-  ben.type('last', 1)
-  const fields = [ben.field(0), ben.field(1)]
-  ann.type('of Ann')
-  await story.pass(500)
-  ben.type('of Ben')
-  await story.pass(500)
-  for (const { texts } of [ann, ben]) expect(texts()).toEqual(['of Ann', 'Typed at the same time: of Ben', 'last'])
-  expect([ben.field().readOnly, ben.hint()]).toEqual([true, expect.stringMatching(/ is editing$/)])
-  expect([ben.field(0) === fields[0], ben.field(2) === fields[1]]).toEqual([true, true])
-  await story.pass(5_000)
-  expect([ben.field().readOnly, ben.hint()]).toEqual([false, ''])
-  ben.type('of both')
-  ben.press('Remove')
-  await story.pass(500)
-  for (const { texts } of [ann, ben]) expect(texts()).toEqual(['Typed at the same time: of Ben', 'last'])
-})
-
-it.each([500, 13_000])('both texts stay if a person types %i ms after the editor has locked his phone', async (ms) => {
-  const { network, done, until } = await planWitnessedTrip()
-  const open = async (yourName: string) => {
-    const [page, document] = [network.page(yourName), blankPage()]
-    // No edit ends by being idle, since the phone is locked.
-    await done(evaluate(block('editKey'), { join: page.join, document, yourName, setTimeout() {} }))
-    const fields = () => [...document.querySelectorAll('textarea')]
-    const type = (value: string) =>
-      Object.assign(fields()[0] as HTMLTextAreaElement, { value }).oninput?.(null as never)
-    return { page, document, fields, type, texts: () => fields().map(({ value }) => value) }
+  for (const { grab } of people) grab()
+  for (let x = 1; x <= 20; x++) {
+    for (const [y, { move }] of people.entries()) move({ x, y })
+    await story.pass(16)
   }
-  const [ann, ben] = [await open('Ann'), await open('Ben')]
-  await network.advance(3_000)
-  ann.document.querySelector('button')?.click()
-  await until(() => ben.fields().length > 0)
-  ben.type('Budget')
-  await until(() => ann.texts()[0] === 'Budget')
-  ben.page.freeze(16_000)
-  await network.advance(ms)
-  const waited = await until(() => !ann.fields()[0]?.readOnly)
-  ann.type('Minutes')
-  await network.advance(16_000 - ms - waited)
-  ben.type('Budget?')
-  await network.advance(30_000)
-  for (const { texts } of [ann, ben])
-    expect(
-      texts()
-        .map((text) => text.replace('Typed at the same time: ', ''))
-        .sort(),
-    ).toEqual(['Budget?', 'Minutes'])
+  const saved = await story.settle(Promise.all(people.map(({ drop }) => drop())))
+  await story.pass(500)
+  expect([...saved].sort()).toEqual([false, true])
+  for (const { show } of people) expect(show).toHaveBeenLastCalledWith({ x: 20, y: saved.indexOf(true) })
+  for (const { page } of [a, b]) expect(page.room.unmerged.current).toEqual([])
 })
 
 it('of an offline and an online person, only one buys the last item', async () => {
