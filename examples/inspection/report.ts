@@ -27,7 +27,8 @@ export class Report {
     this.#room = room
     this.#content = room.store.observeAll(prefix, { optimistic: true })
     this.#signOffs = room.store.observeAll(signOffPrefix, { optimistic: true })
-    this.#moves = room.variables('place/')
+    // Two moves of one finding are not worth a question.
+    this.#moves = room.variables('place/', { conflict: 'last-writer-wins' })
   }
 
   /** Resolves when the page has the saved report, or knows that it is offline. */
