@@ -7,6 +7,7 @@ import { decodeValue, encodeValue } from '../shared/value.js'
 import { contentOf } from './content.js'
 import { useRoomFor } from './context.js'
 import { useObservable } from './observable.js'
+import { setOnView } from './outdated-view.js'
 import { useInsertionEffect } from './react-package.js'
 import { checkSetterOptions } from './setter-options.js'
 
@@ -18,6 +19,9 @@ export type StoreState<T> = [value: T, set: (next: Next<T>) => Promise<Revised<T
 /**
  * A key of the provider's store, used like `useState`. The value is `initial` until `isLoaded`, and while the key does
  * not exist. `set` shows at once. It is a batched `store.update`, and resolves and rejects as that does.
+ *
+ * A value that is set before the key has loaded, or on a copy that turns out to be old, replaces nothing that the page had
+ * not shown. It moves into `room.unmerged`, and `set` resolves with the room's value. A function runs on the room's value.
  *
  * Throws `MissingProviderError`, and `TypeError` or `LimitExceededError` for a wrong argument.
  */
@@ -31,14 +35,21 @@ export function useStore<K extends KeyOf<'store'>>(
   options: { initial: Declared<'store'>[K] },
 ): StoreState<Declared<'store'>[K]>
 export function useStore(key: string, options: { initial: unknown }): StoreState<unknown> {
-  const { store } = useRoomFor('useStore')
+  const room = useRoomFor('useStore')
   const { value, isLoaded, changeOf } = useKey(key, options)
+  // The view of a component that has unmounted may have stopped, and its setter still works.
+  const rendered = useMemo(() => ({ value }), [room, key])
+  useInsertionEffect(() => {
+    rendered.value = value
+  })
   const set = useCallback(
     async (next: unknown, more?: unknown) => {
       checkSetterOptions(more, 'useStore')
-      return store.update<unknown>(key, changeOf(next) as never, { batch: true })
+      const update = (change: unknown): Promise<Revised<unknown>> =>
+        room.store.update<unknown>(key, changeOf(change) as never, { batch: true })
+      return typeof next === 'function' ? update(next) : setOnView(room, key, next, rendered.value, update)
     },
-    [store, key, changeOf],
+    [room, key, changeOf, rendered],
   )
   return [value, set, isLoaded]
 }

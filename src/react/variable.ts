@@ -1,5 +1,8 @@
 import { useMemo, useReducer } from 'react'
+import { type EntryPeer, findPeer } from '../client/entry-peer.js'
 import type { ConflictStrategy } from '../client/variables/conflict.js'
+import { hasSynced } from '../client/variables/first-sync.js'
+import { unseenOf } from '../client/variables/unseen.js'
 import type { RoomVariable, Variable, VariableOptions, VariableSaved } from '../client/variables/variable.js'
 import type { AnyKey, Given, PrefixOf, Under, Unnamed } from '../shared/register.js'
 import { useRoomFor } from './context.js'
@@ -22,6 +25,8 @@ interface Objects<T> {
  * A variable of the provider's room, used like `useState`. The value is `initial` until `isLoaded`.
  * `set` resolves and rejects as that of a variable does. A function given to it runs once the
  * variable has loaded, so that it does not replace a saved value by one computed from `initial`.
+ * A value that is given before then, or on a copy that may be old, replaces no saved work that the page had not shown:
+ * it moves into `room.unmerged`. With the option `conflict`, that rule decides instead.
  * A new browser loads the room's value first. `set` stays the same function when `initial` changes.
  *
  * Throws `MissingProviderError`, and as `room.variable` does.
@@ -39,7 +44,7 @@ export function useVariable<T>(
   useInsertionEffect(() => {
     objects.latest = variable
   })
-  const set = useMemo(() => setterOf(objects, renderNow), [objects])
+  const set = useMemo(() => setterOf(objects, renderNow, findPeer(room)), [room, objects])
   const { first } = objects
   const [ofFirst, ofLatest] = [useObservable(first), useObservable(variable)]
   return [sourceOf({ first, latest: variable }) === first ? ofFirst : ofLatest, set, first.isLoaded]
@@ -91,8 +96,11 @@ function sourceOf<T>({ first, latest }: Objects<T>): Variable<T, T> {
   return first === latest || latest.versions?.length ? first : latest
 }
 
-function setterOf<T>(objects: Objects<T>, onSet: () => void): Setter<T> {
+/** An app's mock of a room has no `peer`. */
+function setterOf<T>(objects: Objects<T>, onSet: () => void, peer: EntryPeer | undefined): Setter<T> {
   const { first } = objects
+  // It also lists what an earlier page has left.
+  const unseen = peer && unseenOf(peer)
   const now = (): T => sourceOf(objects).current
   /** The calls that wait for the variable to load. Later ones must not overtake them. */
   let waiting = 0
@@ -107,10 +115,16 @@ function setterOf<T>(objects: Objects<T>, onSet: () => void): Setter<T> {
       })
     }
     const before = now()
-    const saved = first.set(compute())
+    const value = compute()
+    const set = (): Promise<VariableSaved> => first.set(value)
+    const saved = unseen && (!first.isLoaded || mayBeOld(peer)) ? unseen.onOutdatedView(set) : set()
     if (!Object.is(now(), before)) onSet()
     return saved
   }
+}
+
+function mayBeOld({ connection, variables }: EntryPeer): boolean {
+  return connection.calls.isKeeping || !hasSynced(connection, variables)
 }
 
 /** The variable of an app's mock has only the public members. */

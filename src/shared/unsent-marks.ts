@@ -16,6 +16,8 @@ export interface Mark {
   readonly history: string | undefined
   /** Some of its work waits in its memory, so no other tab may say `local`. Release 0.12.0 ignores this. */
   readonly isInMemory?: true
+  /** When its first unsent work was done, ms since 1970 (V4). Release 0.15.0 sets none, and ignores it. */
+  readonly since?: number
   /** The `WaitingWork` of a page's second mark, which has only this. Release 0.13.0 drops it when that page has ended. */
   readonly waiting?: object
 }

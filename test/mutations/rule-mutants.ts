@@ -27,6 +27,14 @@ export const ruleMutants: readonly RoomMutant[] = [
     tests: { files: ['test/scenario/waiting.test.ts'], title: '[R2]' },
   },
   {
+    name: 'an unsent variable beats the saved one',
+    file: 'client/variables/unseen.ts',
+    find: 'return isUnsent ? shown.find(',
+    replace: 'return false ? shown.find(',
+    cites: ['V4'],
+    tests: { files: ['src/app/saved-work.test.ts'], title: 'keeps the saved value' },
+  },
+  {
     name: 'a clock forgets its oldest author',
     file: 'replica/replica.ts',
     find: 'tips.add(dotOf(author, last))',

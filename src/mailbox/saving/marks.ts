@@ -28,6 +28,8 @@ export class Marks {
   #due: string[] = []
   /** The last mark that this page has begun to write, as JSON. */
   #own: { readonly text: string; isStored: boolean; retryAt: number } | null = null
+  /** As in `Mark`. */
+  #since: number | undefined
   #reads = 0
   /** The keys of the marks whose pages were asked in the last `answersWithin`. */
   readonly #asked = new Set<string>()
@@ -65,9 +67,18 @@ export class Marks {
     return this.#stored?.marks.filter(({ key }) => key !== this.#key && !this.#adopted.has(key)) ?? []
   }
 
+  /** When the browser's oldest unsent work was done, ms since 1970. Infinity if no mark says so. */
+  get since(): number {
+    const marks = this.all.concat(this.#stored?.marks.filter(({ key }) => this.#due.includes(key)) ?? [])
+    return Math.min(...[this.#since, ...marks.map(({ mark }) => mark.since)].flatMap((since) => since ?? []))
+  }
+
   /** Writes this page's mark, unless the disk has that one. */
-  set(mark: Mark): void {
-    const [text, now] = [JSON.stringify(mark), this.#peer.connection.clock.now().monotonic]
+  set(given: Mark): void {
+    const { monotonic: now, wall } = this.#peer.connection.clock.now()
+    this.#since ??= wall
+    const mark = { ...given, since: this.#since }
+    const text = JSON.stringify(mark)
     if (text === this.#own?.text && now < this.#own.retryAt) return
     const own = { text, isStored: false, retryAt: Number.POSITIVE_INFINITY }
     this.#own = own
@@ -117,7 +128,7 @@ export class Marks {
   clear(): void {
     const keys = this.#due.splice(0).concat(this.#own ? this.#key : [])
     this.#own = null
-    this.error = undefined
+    this.error = this.#since = undefined
     if (keys.length > 0) this.#store.write(keys.map((key) => [key, key === trackedKey || null])).catch(() => {})
   }
 

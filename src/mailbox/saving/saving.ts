@@ -6,6 +6,7 @@ import type { OpenDocument, Updates } from '../../client/documents/documents.js'
 import type { EntryPeer } from '../../client/entry-peer.js'
 import { ComityError } from '../../client/errors.js'
 import { ObservableValue } from '../../client/observable.js'
+import { unseenOf } from '../../client/variables/unseen.js'
 import type { Timer } from '../../shared/instant.js'
 import { type Entry, isOutsideBox, isPending, whyWaiting } from '../../shared/places.js'
 import type { MarkStore } from '../../shared/unsent-marks.js'
@@ -93,6 +94,12 @@ export class Saving {
         this.worked(name)
       },
     })
+    if (box)
+      unseenOf(peer).saved = {
+        mayLack: () => this.#mayLackWork,
+        isAlone: () => this.#isAlone,
+        unsentSince: () => this.marks.since,
+      }
     connection.unsaved.onadd = this.look
     connection.unsaved.count.onChange(this.look)
     // A status may be the first one of a new worker.
@@ -129,7 +136,9 @@ export class Saving {
   }
 
   readonly look = (): void => {
-    const { connection } = this.#peer
+    const { connection, variables } = this.#peer
+    // While the marks still tell which work is unsent.
+    variables.unseen?.look()
     this.#releaseWithheld()
     const ofBox = this.#box?.confirmation()
     const server = ofBox ?? this.#keeper.confirmation()
@@ -158,6 +167,20 @@ export class Saving {
     if (hasSentAll !== this.hasSentAll.current) this.hasSentAll.set(hasSentAll)
     if (next.state !== current.state || next.error?.message !== current.error?.message) this.status.set(next)
     if (connection.ended) this.status.end()
+  }
+
+  /** V4: in a visit, in a draft, without a majority, or alone without the box. */
+  get #mayLackWork(): boolean {
+    const { connection, mailbox } = this.#peer
+    const { calls, status } = connection
+    if (calls.isKeeping || calls.gate?.isClosed || status?.phase === 'no-quorum') return true
+    return mailbox?.mayLackWork === true && this.#isAlone
+  }
+
+  get #isAlone(): boolean {
+    const { members, peerId } = this.#peer
+    const own = members.find((member) => member.peerId === peerId)?.browserId
+    return !members.some(({ browserId, link }) => link && browserId !== own)
   }
 
   #edited(document: OpenDocument): void {
