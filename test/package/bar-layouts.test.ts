@@ -95,6 +95,55 @@ it('floats if the app asks for it, as a fixed box in a browser without a top lay
   expect([await isPill(page), await page.locator('[popover]').count()]).toEqual([true, 0])
 })
 
+it('opens whole panels from a header with a filter, in a browser without a top layer', async () => {
+  const phone = await newPhone()
+  await phone.addInitScript('delete HTMLElement.prototype.showPopover')
+  const page = await visit('?layout=frosted', phone)
+  await reaches(button(page, 'Join'))
+  await enterAs(page, 'Ann')
+  await button(page, 'Menu').click()
+  for (const control of [button(page, 'Change name'), page.getByLabel('Paste a link')]) await reaches(control)
+  await page.keyboard.press('Escape')
+  await reaches(button(page, 'First'))
+})
+
+it('asks below a heading, waits with a question for a modal dialog and for fullscreen, and is not printed', async () => {
+  const ann = await visit('')
+  await reaches(ann.getByLabel('Your name'))
+  const [heading, asking] = [await ann.locator('h1').boundingBox(), await ann.locator('.asking').boundingBox()]
+  expect(Number(heading?.y) + Number(heading?.height)).toBeLessThan(Number(asking?.y))
+  await enterAs(ann, 'Ann')
+  for (const name of ['Menu', 'Change name']) await button(ann, name).click()
+  await ann.keyboard.press('Escape')
+  await expect(ann.getByLabel('Your name')).toBeHidden()
+
+  await ann.evaluate("room.variable('notes').set('Roof fine.')")
+  await expect(statusOf(ann)).toHaveText('Saved')
+  await ann.context().setOffline(true)
+  await ann.evaluate("room.variable('notes').set('Roof fine. Glass cracked.')")
+  await ann.evaluate("document.body.insertAdjacentHTML('beforeend', '<dialog><button>Delete all</button></dialog>')")
+  await ann.evaluate("document.querySelector('dialog').showModal()")
+  const ben = await visit(ann.url())
+  await enterAs(ben, 'Ben')
+  await ben.evaluate("room.variable('notes').set('Roof fine. Door broken.')")
+  await expect(statusOf(ben)).toHaveText('Saved')
+  await ann.context().setOffline(false)
+  const question = ann.getByText('Two changes collided')
+  await expect(question).toBeAttached()
+  await expect(question).toBeHidden()
+  await ann.keyboard.press('Escape')
+  await reaches(button(ann, 'Keep both'))
+  await ann.evaluate("document.querySelector('main').requestFullscreen()")
+  await expect(question).toBeHidden()
+  await ann.evaluate('document.exitFullscreen()')
+  await reaches(button(ann, 'Keep both'))
+  await ann.emulateMedia({ media: 'print' })
+  for (const part of [question, row(ann)]) await expect(part).toBeHidden()
+  await ann.emulateMedia({ media: 'screen' })
+  await button(ann, 'Keep both').click()
+  await expect.poll(() => ben.evaluate("room.variable('notes').current")).toBe('Roof fine. Door broken. Glass cracked.')
+})
+
 it('says in a page that has scrolled that work is only on this device, and moves nothing for it', async () => {
   const page = await visit('?layout=long')
   await enterAs(page, 'Ann')
@@ -234,9 +283,8 @@ it("asks once about a card's move that has collided, and tells why an offline mo
   await expect.poll(() => ben.evaluate(board)).toEqual([[], ['milk']])
   await expect(button(ann, 'Use the unsaved value')).toBeHidden()
   await ann.evaluate('void (globalThis.game = seat())')
-  await expect
-    .poll(() => ann.evaluate('game.dropped'))
-    .toMatchObject([{ reason: 'refused', message: 'Ben has the seat' }])
+  await expect(ann.getByRole('alert')).toContainText(/A move did not count.*Ben has the seat/)
+  expect(await ann.evaluate('game.dropped')).toMatchObject([{ reason: 'refused', message: 'Ben has the seat' }])
 })
 
 it('imports the names of a backup into a new room, and asks before it removes the old one', async () => {

@@ -33,6 +33,10 @@ export const layouts = {
     'body { display: grid; grid-template-rows: 1fr auto; margin: 0; height: 100dvh } nav { display: flex; height: 52px }',
     `<main><button>First</button><input aria-label="Title"></main><nav>${tabs}</nav>`,
   ],
+  frosted: [
+    'header { position: sticky; top: 0; margin: 20px 10px; backdrop-filter: blur(8px) }',
+    `<header id="place"></header><main>${buttons}${paragraphs}</main>`,
+  ],
   long: ['', `<main>${buttons}${paragraphs}</main>`],
   dark: ['body { background: navy } #root { color: white }', `<div id="root"><h1>Plans</h1>${buttons}</div>`],
   oklch: ['body { background: oklch(20% 0.04 260) } #root { color: white }', `<div id="root">${buttons}</div>`],
@@ -52,7 +56,7 @@ const query = new URLSearchParams(location.search)
 const [style, body] = ${JSON.stringify(layouts)}[query.get('layout') ?? 'plain']
 document.head.appendChild(document.createElement('style')).textContent = 'body { font-family: system-ui, sans-serif }' + style
 document.body.innerHTML = body
-const room = await openRoom('plans', { askName: true, bar: query.get('bar') ?? true })
+const room = await openRoom('plans', { askName: true, bar: document.getElementById('place') ?? query.get('bar') ?? true })
 function reduce(holder, name) {
   if (holder && name) throw new Error(holder + ' has the seat')
   return name

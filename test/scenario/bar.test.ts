@@ -6,6 +6,7 @@ import { checkOptions } from '../../src/app/options.js'
 import { namesOf } from '../../src/app/people.js'
 import { openWindow, planVisits } from '../../src/app/test-window.js'
 import type { Room } from '../../src/index.js'
+import { addLabeller } from '../../src/shared/key-labels.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { RecipeStory, withoutMailbox } from '../recipes/harness.js'
 import { abroad, allInOne, get, night, ready, set, storeOf, visit } from './apart.js'
@@ -117,6 +118,29 @@ it("shows each field that differs on a line of its own, under the app's title of
     ...['at › x: 1', 'at › x: 2', 'photo: 1 bytes of data', 'photo: 1 bytes of data'],
     ...['tags: (none)', 'tags: a, b', 'title: Milk', 'title: Tea'],
   ])
+})
+
+it('keeps both texts, and titles a question with the label of its control', async () => {
+  const { story, ann, ben, page } = await meetAfter(
+    write({ a: 'Roof fine. Door broken.', b: 'good' }),
+    write({ a: 'Roof fine. Glass cracked.', b: 'bad' }),
+  )
+  const labeller = (key: string) => (key === 'b' ? '<b>State</b>' : undefined)
+  addLabeller(ben.page.room, labeller, (key) => key === 'b')
+  await page.press('Keep both')
+  expect(await get(story, ann, 'a')).toBe('Roof fine. Door broken. Glass cracked.')
+  expect(page.texts('.notice > p')[0]).toContain('“<b>State</b>”')
+  expect(page.texts('.notice button')).toEqual(['Keep the current value', 'Use the unsaved value'])
+})
+
+it('asks nothing about two equal ticks, and still about two sales that leave the same stock', async () => {
+  const sell: Work = (room) => room.store.update('stock', (left: number = 100) => left - 1)
+  const { story, ben, page } = await meetAfter(
+    (room) => room.store.update('done', () => true).then(() => sell(room)),
+    (room) => room.store.set('done', true).then(() => sell(room)),
+  )
+  await story.pass(1_000)
+  expect([page.texts('dd'), ben.page.room.unmerged.current.map(({ key }) => key)]).toEqual([['99', '99'], ['stock']])
 })
 
 it('keeps all current values at once', async () => {

@@ -9,16 +9,16 @@ function isInOtherTab(room: AnyRoom): boolean {
   return otherTabsOf(room).some(({ user }) => user === room.user)
 }
 
-/** Changes this tab if the person stays in another one, and else opens a new tab. Returns why that has failed, or ''. */
+/** Changes this tab if the person stays in another one or the browser has no tabs, and else opens a new tab. Returns why that has failed, or ''. */
 export function openAsAnother(room: AnyRoom, address: string, words: Words): string {
   const undo = becomeAnotherInTab(address)
   if (!undo) return words.noStorage
-  if (isInOtherTab(room)) {
+  // The new tab begins with a copy of this tab's `sessionStorage`. A WebView has no tabs, and returns its own window.
+  const tab = isInOtherTab(room) ? undefined : window.open(location.href)
+  if (tab === undefined || tab === window) {
     location.reload()
     return ''
   }
-  // The new tab begins with a copy of this tab's `sessionStorage`.
-  const tab = window.open(location.href)
   undo()
   if (!tab) return words.noNewTab
   tab.opener = null

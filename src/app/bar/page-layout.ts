@@ -62,6 +62,21 @@ export function isCovered(host: Element): boolean {
   return places.some((x) => (document.elementFromPoint(x, top + height / 2) ?? host) !== host)
 }
 
+/** True while the app shows a modal dialog or a fullscreen element, and the bar is not in that. */
+export function isInert(host: Element): boolean {
+  // Safari 15.4 has dialogs without this selector.
+  const modal = CSS.supports('selector(:modal)') ? ':modal' : 'dialog[open]'
+  const found = [document.fullscreenElement]
+  // A modal dialog has the focus, also if it is in a component's shadow root or has that component's content in a slot.
+  for (let root: Document | ShadowRoot | null | undefined = document; root && root !== host.shadowRoot; ) {
+    found.push(...root.querySelectorAll(modal))
+    for (let node = root.activeElement?.parentElement; node; node = node.parentElement)
+      if (node.shadowRoot?.querySelector(modal)) found.push(node)
+    root = root.activeElement?.shadowRoot
+  }
+  return found.some((element) => element && !element.contains(host))
+}
+
 /** True if that area has a control of the app which a person cannot scroll out of it. */
 export function hasControl(host: Element, left: number, top: number, width: number, height: number): boolean {
   for (let x = left; x < left + width + grid; x += grid)

@@ -1,7 +1,7 @@
 /** Decides whether the bar is a row or a floating pill, and in which colours. It looks again whenever the app changes. */
 import { element, raise } from './dom.js'
 import { colorsOf } from './page-colors.js'
-import { hasControl, hasHeader, isCovered, leavesNoRoom } from './page-layout.js'
+import { hasControl, hasHeader, isCovered, isInert, leavesNoRoom } from './page-layout.js'
 
 /** The least time between two looks, ms. Each makes the browser lay the page out, and a busy app changes in each frame. */
 const lookEvery = 200
@@ -17,6 +17,8 @@ export interface Placed {
   readonly host: HTMLElement
   readonly root: HTMLElement
   readonly row: HTMLElement
+  /** The parent of the layers. */
+  readonly screen: HTMLElement
   /** The elements that open over the app. */
   readonly layers: readonly HTMLElement[]
 }
@@ -48,8 +50,9 @@ export class Placement {
     parts.root.append(this.#probe)
     const { lookSoon } = this
     const watcher = new MutationObserver(lookSoon)
-    watcher.observe(document, { childList: true, subtree: true, attributeFilter: ['class', 'hidden', 'data-theme'] })
-    for (const type of ['scroll', 'load', 'click', 'transitionend'])
+    const attributeFilter = ['class', 'hidden', 'data-theme', 'open']
+    watcher.observe(document, { childList: true, subtree: true, attributeFilter })
+    for (const type of ['scroll', 'load', 'click', 'transitionend', 'focusin', 'fullscreenchange'])
       document.addEventListener(type, lookSoon, { signal, capture: true, passive: true })
     addEventListener('resize', lookSoon, { signal })
     matchMedia('(prefers-color-scheme: dark)').addEventListener('change', lookSoon, { signal })
@@ -68,6 +71,12 @@ export class Placement {
     const { host, root, row, layers } = this.#parts
     const parent = host.parentElement
     if (!parent || !this.#probe.isConnected || this.#signal.aborted) return
+    // What the bar paints over a modal element is inert, so a tap on it would press the app's button beneath it.
+    if (root.classList.toggle('inert', isInert(host))) {
+      // A dialog in a shadow root may close without an event for the document.
+      this.lookSoon()
+      return
+    }
     const hasNoPlace = this.#hasNoPlace()
     host.toggleAttribute('data-floating', hasNoPlace)
     const { top, bottom } = host.getBoundingClientRect()
@@ -94,6 +103,14 @@ export class Placement {
     const edge = isAway ? 'top' : 'bottom'
     row.style.cssText = isPill ? this.#cornerAt(edge) : ''
     this.#anchor(isPill && edge === 'bottom')
+    if (!host.showPopover) this.#coverWindow()
+  }
+
+  /** Without a top layer, a fixed box stays within an ancestor that has a filter or a transform, such as a header. */
+  #coverWindow(): void {
+    const { left, top } = this.#probe.getBoundingClientRect()
+    const size = `width: ${document.documentElement.clientWidth}px; height: ${innerHeight}px`
+    this.#parts.screen.style.cssText = `display: block; ${size}; transform: translate(${-left}px, ${-top}px)`
   }
 
   #hasNoPlace(): boolean {

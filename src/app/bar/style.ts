@@ -2,6 +2,7 @@
 export const style = `
 :host { display: block; grid-column: 1 / -1; align-self: stretch; justify-self: stretch; flex: none }
 :host([data-floating]) { display: contents }
+@media print { :host { display: none !important } }
 * { box-sizing: border-box; margin: 0; min-width: 0 }
 [hidden], div:empty, ul:empty, p:empty { display: none !important }
 section {
@@ -12,7 +13,10 @@ section {
 section.dark { --paper: #272a32; --ink: #f2f3f5; color-scheme: dark }
 .inked { color: var(--ink) }
 :host([data-floating]) section { position: absolute }
-.probe { position: fixed; top: 0; height: 100vh; visibility: hidden }
+.screen { display: contents; z-index: 2147483647; position: fixed; top: 0; left: 0; pointer-events: none }
+.screen > * { pointer-events: auto }
+.inert .screen, .inert.pill .top { visibility: hidden }
+.probe { position: fixed; top: 0; left: 0; height: 100vh; visibility: hidden }
 .unseen { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); white-space: nowrap }
 [tabindex="-1"] { outline: 0 }
 h2, h3 { font-size: 1em }
@@ -88,7 +92,8 @@ li .line .warning { font-weight: inherit }
 .items > div { margin: 4px 8px }
 .items > button { padding-inline: 8px; border: 0; text-align: start }
 .asking, .notices.open { left: 0; right: 0; width: 28em; margin-inline: auto; padding: 16px }
-.asking { top: max(72px, 14%); max-height: calc(86% - 80px); width: 24em }
+.asking { top: 140px; max-height: calc(100% - 148px); width: 24em }
+@media (max-height: 420px) { .asking { top: 8px; max-height: calc(100% - 16px) } }
 .notices.open { display: grid; gap: 16px; bottom: calc(var(--floor, 0px) + 8px); max-height: calc(100% - var(--floor, 0px) - 72px) }
 .notices .notice > :first-child { padding-inline-end: 28px }
 .later { position: absolute; top: 6px; inset-inline-end: 4px }
@@ -106,6 +111,7 @@ li .line > button { border-color: #8884 }
 summary { padding-block: 10px; cursor: pointer }
 dl { display: grid; grid-template-columns: minmax(4.5em, auto) 1fr; gap: 8px; align-items: baseline }
 dd { max-height: 10em; padding: 4px 10px; overflow-y: auto; border-radius: 6px; background: #8882; white-space: pre-wrap }
+q { font-weight: 600 }
 mark { border-radius: 3px; background: #f5c518; color: #000 }
 mark:empty { padding-inline: 1px }
 `

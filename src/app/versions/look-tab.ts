@@ -19,7 +19,8 @@ export function openLook(key: string, id: string, at: number): boolean {
   }
   // The new tab begins with a copy of this tab's `sessionStorage`.
   const tab = isInstalled() ? null : window.open(location.href)
-  if (tab) {
+  // A WebView has no tabs, and returns its own window.
+  if (tab && tab !== window) {
     unmark()
     tab.opener = null
     return true

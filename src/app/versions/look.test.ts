@@ -129,25 +129,28 @@ it('leaves the tasks of a queue that only the app in that tab has opened', async
   expect(await done(ann.room.store.entries('mails/'))).toEqual([])
 })
 
-it.each(['refuses a tab', 'shows an installed app'])('uses the present tab if the browser %s', async (how) => {
-  const { makeMistake, pressLook, open, dayOf } = await planLooks()
-  const ann = await makeMistake()
-  const isInstalled = how === 'shows an installed app'
-  vi.stubGlobal('matchMedia', (query: string) => ({ matches: isInstalled && query === '(display-mode: standalone)' }))
-  expect(await pressLook(ann, { opensTabs: isInstalled })).toBeUndefined()
-  const reload = async (tab: Pick<typeof ann, 'location' | 'close' | 'sessionStorage'>) => {
-    expect(tab.location.reload).toHaveBeenCalledOnce()
-    await tab.close()
-    return open('ann', tab.location.href, options, { sessionStorage: tab.sessionStorage })
-  }
-  const looking = await reload(ann)
-  expect(await dayOf(looking.room)).toBe('Monday')
-  await looking.press('Close')
-  expect(window.close).not.toHaveBeenCalled()
-  const back = await reload(looking)
-  expect(await dayOf(back.room)).toBe('Friday')
-  await back.shows('Saved')
-})
+it.each(['refuses a tab', 'is a WebView', 'shows an installed app'])(
+  'uses the present tab if the browser %s',
+  async (how) => {
+    const { makeMistake, pressLook, open, dayOf } = await planLooks()
+    const ann = await makeMistake()
+    const isInstalled = how === 'shows an installed app'
+    vi.stubGlobal('matchMedia', (query: string) => ({ matches: isInstalled && query === '(display-mode: standalone)' }))
+    expect(await pressLook(ann, { opensTabs: isInstalled, isWebView: how === 'is a WebView' })).toBeUndefined()
+    const reload = async (tab: Pick<typeof ann, 'location' | 'close' | 'sessionStorage'>) => {
+      expect(tab.location.reload).toHaveBeenCalledOnce()
+      await tab.close()
+      return open('ann', tab.location.href, options, { sessionStorage: tab.sessionStorage })
+    }
+    const looking = await reload(ann)
+    expect(await dayOf(looking.room)).toBe('Monday')
+    await looking.press('Close')
+    expect(window.close).not.toHaveBeenCalled()
+    const back = await reload(looking)
+    expect(await dayOf(back.room)).toBe('Friday')
+    await back.shows('Saved')
+  },
+)
 
 it('forgets the look of a person who has refused the reload', async () => {
   const { makeMistake, pressLook, open, dayOf } = await planLooks()

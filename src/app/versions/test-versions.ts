@@ -42,13 +42,20 @@ export function planVersions(visits: Awaited<ReturnType<typeof planVisits>>) {
   }
 
   /** Gives the globals a `window`, and presses "Look". Resolves with the `sessionStorage` of the tab that has opened. */
-  async function pressLook(tab: TestWindow, { opensTabs = true } = {}): Promise<Storage | undefined> {
+  async function pressLook(
+    tab: TestWindow,
+    { opensTabs = true, isWebView = false } = {},
+  ): Promise<Storage | undefined> {
     let copy: Storage | undefined
     function open(): object {
       copy = copyOf(tab.sessionStorage)
       return {}
     }
-    vi.stubGlobal('window', { open: opensTabs ? open : () => null, close: vi.fn(), closed: false })
+    vi.stubGlobal('window', {
+      open: opensTabs ? open : () => (isWebView ? window : null),
+      close: vi.fn(),
+      closed: false,
+    })
     await chooseAtGood(tab, 'Look')
     return copy
   }

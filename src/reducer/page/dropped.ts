@@ -1,5 +1,6 @@
 /** The list `dropped` of one page: the game's notices for its user, and the saved actions that could not go in. */
 import type { Timer } from '../../shared/instant.js'
+import { dropListeners } from '../../shared/unread-drops.js'
 import { type Action, contentOf, idOf } from '../game/action.js'
 import { GameError } from '../game/errors.js'
 import type { Notice } from '../game/game.js'
@@ -14,6 +15,8 @@ export class Dropped<S, A> {
   list: readonly DroppedAction<A>[] = []
   /** True once the app has read the list. */
   isRead = false
+  /** For the bar. */
+  dismiss: (ids: readonly string[]) => Promise<void> = async () => {}
   readonly #context: Context<S, A>
   /** The saved actions stay saved until they are dismissed, so the next page lists them again. */
   #own: readonly Notice[] = []
@@ -25,7 +28,10 @@ export class Dropped<S, A> {
 
   constructor(context: Context<S, A>) {
     this.#context = context
-    context.stop.signal.addEventListener('abort', () => this.#timer?.cancel())
+    context.stop.signal.addEventListener('abort', () => {
+      this.#timer?.cancel()
+      this.#tellBar([])
+    })
   }
 
   /** For a saved action. */
@@ -70,7 +76,12 @@ export class Dropped<S, A> {
     if (list.length === this.list.length && list.every((entry, i) => entry === this.list[i])) return
     this.list = Object.freeze(list)
     this.#timer?.cancel()
+    this.#tellBar(this.isRead ? [] : list.filter(({ id }) => this.#reported.has(id)))
     if (!this.isRead) this.#timer = this.#context.clock.after(reportAfter, () => this.#reportUnread())
+  }
+
+  #tellBar(entries: readonly DroppedAction<A>[]): void {
+    dropListeners.get(this.#context.peer)?.(this, { entries, dismiss: this.dismiss })
   }
 
   #reportUnread(): void {
@@ -78,6 +89,7 @@ export class Dropped<S, A> {
     for (const { id } of news) this.#reported.add(id)
     const [first] = news
     if (!first || this.isRead) return
+    this.#tellBar(this.list)
     const message = `${news.length} of this user's actions were dropped (${first.message}). Show them to the user with the option onDropped, or read the list dropped and call dismiss()`
     this.#context.report(new GameError('dropped', message, { cause: news }))
   }

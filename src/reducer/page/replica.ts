@@ -31,6 +31,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     super(context.engine.initial.state)
     this.#onDropped = onDropped
     this.#player = new Player(context, () => this.#show())
+    this.#player.dropped.dismiss = (ids) => this.dismiss(ids)
     this.#onClosed = onClosed
     this.dispatch = this.dispatch.bind(this)
     endWithBlock(this, 'dispose', () => this.close())
