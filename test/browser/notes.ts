@@ -17,7 +17,7 @@ export interface People {
   readonly ann: Page
   /** On a phone. */
   readonly ben: Page
-  /** The uncaught errors of both pages. */
+  /** The uncaught errors of both pages, and each "Leave site?" of the phone. */
   readonly errors: readonly string[]
 }
 
@@ -32,7 +32,10 @@ export async function openPages(first: Browser, second: Browser): Promise<People
   for (const page of [ann, ben]) {
     page.setDefaultTimeout(60_000)
     page.on('pageerror', ({ message }) => errors.push(message))
-    page.on('dialog', (dialog) => dialog.accept())
+    page.on('dialog', (dialog) => {
+      if (dialog.type() === 'beforeunload' && page === ben) errors.push('Ben was asked "Leave site?"')
+      return dialog.accept()
+    })
   }
   return { ann, ben, errors }
 }
@@ -84,7 +87,11 @@ export async function writeTogether({ ann, ben }: People, url: string): Promise<
   await Promise.all([shows(ann, '😀 Ben'), press(ben, '😀')])
   await press(ann, 'Ready')
   await shows(ben, '1 of 2 ready')
-  await press(ben, 'Ready')
+  await expect(statusOf(ben)).toHaveText('Saved')
+  await ben.reload()
+  for (const page of [ben, ann]) await shows(page, '1 of 2 ready')
+  await shoot(ben, 'phone-ready')
+  await ben.getByRole('button', { name: 'Ready', exact: true }).dblclick({ delay: 100 })
   for (const page of [ann, ben]) await shows(page, 'All are ready')
   await expect(ann.locator('[data-comity-inspector]').getByRole('button').first()).toContainText('Ready, 2 members')
   return link
@@ -96,9 +103,13 @@ export async function removeAndRestore({ ann, ben }: People): Promise<void> {
   const buffer = await readFile(await download.path())
   const before = await databasesOf(ben)
   expect(before.join()).toContain('yjs')
-  await expect(statusOf(ben)).toHaveText('Saved')
+  await editorOf(ben).press('Control+End')
+  await editorOf(ben).pressSequentially(' and water')
   await ben.getByRole('link', { name: 'All notes' }).click()
   await shows(ann, 'Only you are here')
+  await expect(editorOf(ann)).toContainText('and water')
+  await expect(ben.getByRole('listitem')).toContainText(/Packing listOpened .*\d/)
+  await expect(ben.getByText('Not sent yet')).toBeHidden()
   await shoot(ben, 'phone-list')
   await press(ben, 'Remove')
   await expect(ben.getByRole('link', { name: 'Packing list' })).toBeHidden()

@@ -1,6 +1,16 @@
 /** The app in jsdom, under StrictMode, in real rooms in memory. Ann uses the app, and Ben's page calls the room directly. */
-import { act, cleanup, configure, fireEvent, render, screen, waitFor, within } from '@testing-library/react'
-import { createSecret, type Room } from 'comity'
+import {
+  act,
+  cleanup,
+  configure,
+  createEvent,
+  fireEvent,
+  render,
+  screen,
+  waitFor,
+  within,
+} from '@testing-library/react'
+import { type Barrier, createSecret, type Room } from 'comity'
 import { openRoom } from 'comity/app'
 import { createNetwork, type TestNetwork, type TestPage } from 'comity/testing'
 import { ComityProvider } from 'comity/yjs'
@@ -38,8 +48,13 @@ function visit(address: string): void {
   render(<App notes={listNotes()} />)
 }
 
-async function press(name: string): Promise<void> {
-  fireEvent.click(await screen.findByText(name, { selector: 'button' }))
+let pressedAt = 0
+
+/** `after` is the time since the last press, ms. */
+async function press(name: string, after = 1_000): Promise<void> {
+  const button = await screen.findByText(name, { selector: 'button' })
+  pressedAt += after
+  fireEvent(button, Object.defineProperty(createEvent.click(button), 'timeStamp', { value: pressedAt }))
 }
 
 function textOf(room: Room): Text {
@@ -55,6 +70,7 @@ async function bar(): Promise<ReturnType<typeof within>> {
 }
 
 const title = (): HTMLInputElement => screen.getByLabelText('Title')
+const readiness = (): string | null | undefined => document.querySelector('.ready output')?.textContent
 const typeTitle = (value: string): boolean => fireEvent.change(title(), { target: { value } })
 
 async function giveName(): Promise<void> {
@@ -68,8 +84,8 @@ async function showsNote(): Promise<void> {
   await waitFor(() => expect(title().readOnly).toBe(false))
 }
 
-async function enter(name: string, secret: string): Promise<Room> {
-  network.page(name).install()
+async function enter(name: string, secret: string, page = network.page(name)): Promise<Room> {
+  page.install()
   const room = await openRoom('note', { secret, user: name, bar: false, askName: () => ({ name }) })
   annsPage.install()
   return room
@@ -196,17 +212,27 @@ test('each of 20 reactions arrives, in both directions', async () => {
   await waitFor(() => expect(screen.getAllByText('😀 Ben')).toHaveLength(20))
 })
 
-test('the ready check passes with all, fails after its time, and does not wait for a person who left', async () => {
+/** Takes a place at the ready check, as the app does. */
+async function readyCheckOf(room: Room): Promise<Barrier> {
+  const barrier = room.barrier('ready', { parties: 1, lasting: true })
+  await barrier.join()
+  await act(network.settle)
+  return barrier
+}
+
+test('the ready check passes with all, can be taken back, and does not wait for a person who left', async () => {
   const { ben } = await meet()
+  const check = await readyCheckOf(ben)
   await press('Ready')
   await screen.findByText('1 of 2 ready')
-  await ben.barrier('ready/2', { parties: 2 }).wait()
+  await check.wait()
   await screen.findByText('✓ All are ready')
 
   await press('Ready')
   await screen.findByText('1 of 2 ready')
-  await act(() => network.advance(61_000))
-  await screen.findByText('Not all were ready in time')
+  await press('Ready')
+  await act(network.settle)
+  expect(readiness()).toBe('')
 
   await press('Ready')
   await screen.findByText('1 of 2 ready')
@@ -214,15 +240,82 @@ test('the ready check passes with all, fails after its time, and does not wait f
   await screen.findByText('✓ All are ready')
 })
 
-test('the ready check counts a person with two tabs once', async () => {
+test('the ready check waits for a person who reloads, and not for one whose tab stays closed', async () => {
   const { ben, secret } = await meet()
-  const again = await enter('Ben', secret)
-  const ready = [ben, again].map((tab) => tab.barrier('ready/2', { parties: 2 }).wait())
+  await ben.leave()
+  async function openTab(): Promise<TestPage> {
+    const tab = network.page('Ben')
+    await readyCheckOf(await enter('Ben', secret, tab))
+    return tab
+  }
+  const tab = await openTab()
+  await press('Ready')
+  await screen.findByText('1 of 2 ready')
+  tab.close()
+  await act(() => network.advance(2_000))
+  expect(readiness()).toBe('1 of 2 ready')
+  const again = await openTab()
+  await act(() => network.advance(70_000))
+  expect(readiness()).toBe('1 of 2 ready')
+  again.close()
+  await act(() => network.advance(15_000))
+  expect(readiness()).toBe('✓ All are ready')
+})
+
+test('a person who is ready stays so through her reload, and can take it back then', async () => {
+  const { ben, secret } = await meet()
+  await readyCheckOf(ben)
+  await press('Ready')
+  await screen.findByText('1 of 2 ready')
+  cleanup()
+  await act(() => network.advance(10_000))
+  visit(`/#${secret}`)
+  await screen.findByRole('button', { name: 'Ready', pressed: true })
   await act(network.settle)
+  await press('Ready')
+  await act(network.settle)
+  expect(readiness()).toBe('')
+})
+
+test('the ready check counts a person with two tabs once, and a double tap once', async () => {
+  const { ben, secret } = await meet()
+  const checks = [await readyCheckOf(ben), await readyCheckOf(await enter('Ben', secret))]
+  const ready = checks.map((check) => check.wait())
   await screen.findByText('1 of 2 ready')
   await press('Ready')
   await screen.findByText('✓ All are ready')
   await Promise.all(ready)
+  await press('Ready', 400)
+  await act(network.settle)
+  expect(readiness()).toBe('✓ All are ready')
+})
+
+test('"All notes" stays in the page, which sends the last typing', async () => {
+  const { ben } = await meet()
+  typeTitle('Groceries')
+  const link = screen.getByText('All notes')
+  // jsdom cannot load a new page, as any other address would make a browser do.
+  expect(link.getAttribute('href')).toMatch(/^#/)
+  fireEvent.click(link)
+  await screen.findByText('Your notes')
+  await waitFor(async () => expect(await ben.store.get('title')).toMatchObject({ value: 'Groceries' }))
+})
+
+test('notes with one title have their dates, and Remove names its note', async () => {
+  onTestFinished(() => void vi.useRealTimers())
+  const notes = listNotes()
+  for (const second of [10, 20]) {
+    vi.setSystemTime(new Date(2027, 0, 5, 9, 30, second))
+    await notes.create()
+  }
+  vi.useRealTimers()
+  visit('/')
+  const rows = await screen.findAllByRole('listitem')
+  const dates = rows.map((row) => row.querySelector('time')?.textContent)
+  expect(dates).toEqual([expect.stringMatching(/2027.*30.20/), expect.stringMatching(/2027.*30.10/)])
+  vi.mocked(confirm).mockReturnValue(false)
+  fireEvent.click(within(rows[1] as HTMLElement).getByRole('button'))
+  expect(confirm).toHaveBeenCalledWith(expect.stringContaining(`“Untitled”, last opened ${dates[1]},`))
 })
 
 test('a backup restores title and text as a new note, and another file is refused', async () => {

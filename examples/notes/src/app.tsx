@@ -2,7 +2,7 @@
 import { type Rooms, roomsOf } from 'comity/app'
 import { RoomProvider, useOpenRoom } from 'comity/react'
 import { type ReactNode, useSyncExternalStore } from 'react'
-import { List } from './list'
+import { List, listAnchor } from './list'
 import { Note } from './note'
 
 /** This browser's notes. Call it once for a page. */
@@ -16,14 +16,14 @@ function followAnchor(listener: () => void): () => void {
 }
 
 export function App({ notes }: { notes: Rooms }): ReactNode {
-  const invite = useSyncExternalStore(followAnchor, () => location.hash)
+  const invite = useSyncExternalStore(followAnchor, () => (location.hash === listAnchor ? '' : location.hash))
   const { room } = useOpenRoom(notes, invite || null) // the bar shows a failure
   if (!invite) return <List notes={notes} />
   return (
     <RoomProvider
       room={room}
       fallback={
-        <a className="back" href="./">
+        <a className="back" href={listAnchor}>
           All notes
         </a>
       }

@@ -4,6 +4,15 @@ import { useObservable } from 'comity/react'
 import { type ReactNode, useState } from 'react'
 import { restore } from './backup'
 
+/** A link to an anchor keeps the page, which goes on sending the last typing. A new page would ask "Leave site?". */
+export const listAnchor = '#all'
+
+/** With seconds, since two restored backups have one title and may be of the same minute. */
+const dates = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'medium' })
+
+const titleOf = ({ title }: ListedRoom): string => title || 'Untitled'
+const describe = (note: ListedRoom): string => `“${titleOf(note)}”, last opened ${dates.format(note.openedAt)}`
+
 export function List({ notes }: { notes: Rooms }): ReactNode {
   const listed = useObservable(notes)
   const [state, setState] = useState<'creating' | Error | null>(null)
@@ -13,9 +22,10 @@ export function List({ notes }: { notes: Rooms }): ReactNode {
     creating.then(({ invite }) => (location.hash = invite), setState)
   }
 
-  function remove({ invite, hasUnsentWork }: ListedRoom): void {
+  function remove(note: ListedRoom): void {
+    const { invite, hasUnsentWork } = note
     const loss = hasUnsentWork ? 'Its unsent work is lost.' : 'Only its link opens it again.'
-    if (!confirm(`Remove this note from this browser? ${loss}`)) return
+    if (!confirm(`Remove ${describe(note)}, from this browser? ${loss}`)) return
     notes.remove(invite, { acceptDataLoss: hasUnsentWork }).then(() => setState(null), setState)
   }
 
@@ -26,9 +36,14 @@ export function List({ notes }: { notes: Rooms }): ReactNode {
       <ul>
         {listed.map((note) => (
           <li key={note.invite} className="row">
-            <a href={`#${note.invite}`}>{note.title || 'Untitled'}</a>
-            {note.hasUnsentWork && <small>Not sent yet</small>}
-            <button type="button" onClick={() => remove(note)}>
+            <div>
+              <a href={`#${note.invite}`}>{titleOf(note)}</a>
+              <small>
+                Opened <time>{dates.format(note.openedAt)}</time>
+                {note.hasUnsentWork && ' · Not sent yet'}
+              </small>
+            </div>
+            <button type="button" aria-description={describe(note)} onClick={() => remove(note)}>
               Remove
             </button>
           </li>

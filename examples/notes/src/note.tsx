@@ -3,6 +3,7 @@ import { useRoom } from 'comity/react'
 import { type ReactNode, useEffect, useState } from 'react'
 import { backUp } from './backup'
 import { Editor } from './editor'
+import { listAnchor } from './list'
 import { Reactions } from './reactions'
 import { ReadyCheck } from './ready-check'
 import { Title } from './title'
@@ -18,7 +19,7 @@ export function Note(): ReactNode {
   return (
     <main className="note">
       <nav className="row spread">
-        <a href="./">All notes</a>
+        <a href={listAnchor}>All notes</a>
         <button type="button" onClick={() => backUp(room).catch(tell)}>
           Back up
         </button>
@@ -37,7 +38,7 @@ export function Note(): ReactNode {
       </article>
       <footer className="row spread">
         <Reactions tell={tell} />
-        <ReadyCheck />
+        <ReadyCheck tell={tell} />
       </footer>
     </main>
   )

@@ -1,52 +1,74 @@
-import { BarrierBrokenError, type Member } from 'comity'
+import { type Barrier, BarrierBrokenError, RoomLeftError } from 'comity'
 import { useObservable, useRoom } from 'comity/react'
-import { type ReactNode, useEffect, useMemo, useState } from 'react'
+import { type MouseEvent, type ReactNode, useEffect, useEffectEvent, useMemo, useRef, useState } from 'react'
+import type { Tell } from './note'
 
-/** How long the first person waits for the last one, ms. */
-const timeout = 60_000
-
-/** A person with two tabs counts once, and a keeper is no person. */
-function countPeople(members: readonly Member[]): number {
-  const users = members.flatMap(({ user, connected, keeper }) => (user && connected && !keeper ? [user] : []))
-  return Math.max(1, new Set(users).size)
-}
+/** A second tap within this time belongs to the first one, ms. */
+const doubleTapWithin = 600
 
 /** Passes for all people at once, when each of them is ready. */
-export function ReadyCheck(): ReactNode {
+export function ReadyCheck({ tell }: { tell: Tell }): ReactNode {
   const room = useRoom()
-  const parties = useObservable(room.members, countPeople)
-  // The name has the number, so those who are ready move to another barrier when a person comes or goes.
-  const barrier = useMemo(() => room.barrier(`ready/${parties}`, { parties, timeout }), [room, parties])
-  const ready = useObservable(barrier.observe(), (view) => view.parties.length)
-  const [isReady, setReady] = useState(false)
-  const [outcome, setOutcome] = useState('')
+  // With lasting arrivals a person stays ready through a reload, and the check also waits for a person who comes late.
+  const barrier = useMemo(() => room.barrier('ready', { parties: 1, lasting: true }), [room])
+  const { parties } = useObservable(barrier.observe())
+  const ready = parties.filter(({ state }) => state === 'arrived')
+  const hasArrived = ready.some(({ user }) => user === room.user)
+  /** Aborting it takes the person's arrival back. Null while she is not ready. */
+  const [withdrawal, setWithdrawal] = useState<AbortController | null>(null)
+  const [hasPassed, setHasPassed] = useState(false)
+  const tappedAt = useRef(Number.NEGATIVE_INFINITY)
 
-  useEffect(() => {
-    if (!isReady) return
-    const withdrawal = new AbortController()
-    function end(text: string): void {
-      if (withdrawal.signal.aborted) return
-      setOutcome(text)
-      setReady(false)
-    }
-    barrier.wait({ signal: withdrawal.signal }).then(
-      () => end('✓ All are ready'),
-      (error: Error) => end(error instanceof BarrierBrokenError ? 'Not all were ready in time' : error.message),
-    )
-    return () => withdrawal.abort()
-  }, [barrier, isReady])
+  // The place ends when the page leaves the room.
+  useEffect(() => void takePlace(barrier, tell), [barrier, tell])
 
-  function toggle(): void {
-    setOutcome('')
-    setReady(!isReady)
+  const arrive = (): void => {
+    const own = new AbortController()
+    setWithdrawal(own)
+    setHasPassed(false)
+    barrier
+      .wait({ signal: own.signal })
+      .then(() => setHasPassed(true))
+      .catch((error) => own.signal.aborted || report(error, tell))
+      .finally(() => setWithdrawal((present) => (present === own ? null : present)))
   }
 
+  // After a reload, and in a second tab, the page needs a call of its own to hear of the end.
+  const follow = useEffectEvent(() => withdrawal ?? arrive())
+  useEffect(() => {
+    if (hasArrived) follow()
+  }, [hasArrived])
+
+  function toggle({ timeStamp }: MouseEvent): void {
+    if (timeStamp < tappedAt.current + doubleTapWithin) return
+    tappedAt.current = timeStamp
+    if (withdrawal) withdrawal.abort()
+    else arrive()
+  }
+
+  const outcome = hasPassed ? '✓ All are ready' : ''
   return (
     <div className="row ready">
-      <output>{isReady || ready > 0 ? `${ready} of ${parties} ready` : outcome}</output>
-      <button type="button" aria-pressed={isReady} onClick={toggle}>
+      <output>{ready.length > 0 ? `${ready.length} of ${parties.length} ready` : outcome}</output>
+      <button type="button" aria-pressed={withdrawal !== null} onClick={toggle}>
         Ready
       </button>
     </div>
   )
+}
+
+/** The check waits for each person who has a place. A place outlasts its page by 10 s, which is enough for a reload. */
+async function takePlace(barrier: Barrier, tell: Tell): Promise<void> {
+  try {
+    const { signal } = await barrier.join()
+    // A page that was silent for 10 s has lost its place.
+    signal.onabort = () => takePlace(barrier, tell)
+  } catch (error) {
+    report(error as Error, tell)
+  }
+}
+
+/** It is no fault if the person has left the note, or has taken her arrival back in another tab. */
+function report(error: Error, tell: Tell): void {
+  if (!(error instanceof RoomLeftError || error instanceof BarrierBrokenError)) tell(error)
 }
