@@ -86,7 +86,7 @@ export default defineConfig({
           ...native,
           name: 'unit',
           include: ['{src,demo,bench,examples}/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: ['test/{package,browser}/**', 'examples/{cards,gates}/**', ...mocking, ...isolated],
+          exclude: ['test/{package,browser,examples}/**', 'examples/{cards,gates}/**', ...mocking, ...isolated],
           testTimeout,
           // Test files of one worker share their modules: each is loaded and compiled once.
           isolate: false,
@@ -99,7 +99,12 @@ export default defineConfig({
         resolve: { alias: entryAliases },
         test: {
           name: 'notes',
-          include: ['examples/notes/src/*.test.tsx', 'examples/cards/src/*.test.ts', 'examples/gates/*.test.ts'],
+          include: [
+            'test/examples/*.test.{ts,tsx}',
+            'examples/notes/src/*.test.tsx',
+            'examples/cards/src/*.test.ts',
+            'examples/gates/*.test.ts',
+          ],
           environment: 'jsdom',
           testTimeout,
         },

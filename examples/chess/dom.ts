@@ -1,5 +1,6 @@
 /** What the page is drawn with. Any member can write any name, so text is always set as text. */
 import type { Piece } from 'chess.js'
+import { pauseTaps } from './taps.js'
 
 /** The element with this id. Throws if the page has none. */
 export function byId<T extends HTMLElement>(id: string): T {
@@ -25,9 +26,13 @@ export function drawPiece({ color, type }: Piece): SVGElement {
 }
 
 /** Shows a dialog. Resolves with the value of the button that closes it, which is empty after Escape. */
-export function ask(id: string): Promise<string> {
+export async function ask(id: string): Promise<string> {
   const dialog = byId<HTMLDialogElement>(id)
   dialog.returnValue = ''
   dialog.showModal()
-  return new Promise((resolve) => dialog.addEventListener('close', () => resolve(dialog.returnValue), { once: true }))
+  pauseTaps(dialog)
+  await new Promise((resolve) => dialog.addEventListener('close', resolve, { once: true }))
+  // The dialog may have covered these buttons.
+  pauseTaps(byId('controls'))
+  return dialog.returnValue
 }

@@ -4,10 +4,14 @@ import { observePeople } from 'comity/app'
 import { byId, setText } from './dom.js'
 import { namedGame, type Table } from './game.js'
 import { colorNames, colorOf, type Game, isPlaying, mayWish, other, timeLeft, turnOf } from './rules.js'
+import { pauseTaps } from './taps.js'
 import { describeGame, describeOffer, describeTime } from './words.js'
 
 /** A clock turns red below this time, ms: enough for a few quick moves. */
 const shortTime = 20_000
+
+/** What the places of the buttons last depended on. */
+let layout = ''
 
 /** The side at each edge of the board. */
 function edgesOf(me: Color | null): [id: string, color: Color][] {
@@ -59,6 +63,9 @@ function showPeople({ room }: Table, current: Game, me: Color | null): void {
 
 function showButtons(game: Game, me: Color | null): void {
   const isFull = game.seats.b !== null
+  const next = JSON.stringify([game.seats.w !== null, isFull, isPlaying(game), game.offer])
+  if (next !== layout) pauseTaps(byId('controls'))
+  layout = next
   byId('table').classList.toggle('seated', isFull)
   byId('start').hidden = game.seats.w !== null
   byId('sit').hidden = game.seats.w === null || isFull || me !== null

@@ -12,17 +12,6 @@ const drawEvery = 100
 const board = new Board(byId('board'), act)
 board.show(initial, null)
 
-// A button can change under the pointer. So the second half of a double click must not press or close anything.
-addEventListener(
-  'click',
-  (event) => {
-    if (event.detail < 2 || (event.target as Element).closest('#board, [data-comity-bar]')) return
-    event.preventDefault()
-    event.stopPropagation()
-  },
-  { capture: true },
-)
-
 const table = await openTable(showError)
 const { room, game } = table
 const people = observePeople(room)

@@ -1,8 +1,11 @@
-import { expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { namesOf } from '../../src/app/people.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
 import { blankPage, countPeople, guideOptions, guideRoom, loggedErrors } from '../../test/recipes/harness.js'
 import { showGame } from './game.js'
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
+afterEach(() => void vi.useRealTimers())
 
 /** A page with the game. */
 async function player(network: TestNetwork, user: string) {
@@ -20,7 +23,9 @@ async function player(network: TestNetwork, user: string) {
   await network.settle()
   const button = (text: string) =>
     [...document.querySelectorAll('button')].find((one) => one.textContent === text && !one.hidden)
-  const press = async (text: string) => {
+  /** `after` is the time since the screen has changed, ms. */
+  const press = async (text: string, after = 1_000) => {
+    vi.advanceTimersByTime(after)
     button(text)?.click()
     await network.settle()
   }
@@ -68,6 +73,7 @@ it('two of three players go on without the third, keep their points, and play a 
   cy.tab.close()
   await network.advance(15_000)
   // Both press at once.
+  vi.advanceTimersByTime(1_000)
   for (const { button } of [ada, bob]) button('Go on without cy')?.click()
   await network.settle()
   await ada.press('Paper')
@@ -81,6 +87,25 @@ it('two of three players go on without the third, keep their points, and play a 
   for (const { press } of [ada, bob]) await press('Rock')
   await back.press('Paper')
   expect(ada.text()[0]?.split('\n').sort()).toEqual(['ada: 0 Rock', 'bob: 0 Rock', 'cy: 1 Paper'])
+})
+
+it('a tap that was meant for the last screen does nothing on the next', async () => {
+  await using network = createNetwork()
+  const [ada, bob] = [await player(network, 'ada'), await player(network, 'bob')]
+  async function expectNoEffect(...buttons: string[]): Promise<void> {
+    const before = ada.text()
+    vi.advanceTimersByTime(400)
+    for (const { press } of [ada, bob]) for (const text of buttons) await press(text, 0)
+    expect(ada.text()).toEqual(before)
+  }
+  await ada.press('Start')
+  await expectNoEffect('Rock', 'New game')
+  await ada.press('Rock')
+  await bob.press('Paper')
+  await expectNoEffect('Paper')
+  expect(ada.text()[1]).toBe('Round 2: 0 moved')
+  await bob.press('New game')
+  await expectNoEffect('Start')
 })
 
 it('a person whose seat a merge has dropped is told, and the console gets no error', async () => {

@@ -4,12 +4,16 @@ import { observePeople } from 'comity/app'
 import { replicate } from 'comity/reducer'
 import { beats, initial, reduce, type Step, scoreOf, winnersOf } from './rules.js'
 
+/** How long a new screen takes no tap, ms. A tap in that time was meant for the last one, as in a double tap. */
+const newFor = 600
+
 /** Draws the game into `parent`, and seats this page's person. Resolves once the match has loaded. */
 export async function showGame(room: Room, parent: HTMLElement): Promise<void> {
-  const add = <Tag extends keyof HTMLElementTagNameMap>(tag: Tag) =>
-    parent.appendChild(parent.ownerDocument.createElement(tag))
-  const addButton = (textContent: string, onclick: () => void) => Object.assign(add('button'), { textContent, onclick })
-  const [board, hint, notice] = [add('pre'), add('p'), add('aside')]
+  const add = <Tag extends keyof HTMLElementTagNameMap>(tag: Tag, to = parent) =>
+    to.appendChild(parent.ownerDocument.createElement(tag))
+  const [board, hint, notice, buttons] = [add('pre'), add('p'), add('aside'), add('fieldset')]
+  const addButton = (textContent: string, onclick: () => void) =>
+    Object.assign(add('button', buttons), { textContent, onclick })
 
   const people = observePeople(room)
   const match = replicate(room, 'match', {
@@ -35,6 +39,8 @@ export async function showGame(room: Room, parent: HTMLElement): Promise<void> {
   const isPlaying = (user: string) => hasMoved(user) || people.current.get(user)?.isHere === true
   /** The round of this page's last move. */
   let sentIn = ''
+  let screen = ''
+  let timer: ReturnType<typeof setTimeout> | undefined
 
   const choices = Object.keys(beats).map((value) => addButton(value, () => move(value)))
   const skip = addButton('', () => send({ type: 'keep', seats: match.confirmed.seats.filter(isPlaying) }))
@@ -60,6 +66,15 @@ export async function showGame(room: Room, parent: HTMLElement): Promise<void> {
     for (const button of [...choices, skip]) button.hidden = !isOn || !seats.includes(room.user)
     if (isOn) drawRound()
     else drawLobby()
+    pauseTapsIfNew([match.confirmed.table, isOn && view().current.phase, skip.hidden].join())
+  }
+
+  function pauseTapsIfNew(shown: string): void {
+    if (shown === screen) return
+    screen = shown
+    buttons.disabled = true
+    clearTimeout(timer)
+    timer = setTimeout(() => buttons.removeAttribute('disabled'), newFor)
   }
 
   function drawLobby(): void {

@@ -41,15 +41,20 @@ const logWakeLocks = `if (navigator.wakeLock) {
 /** The page takes the time itself, since Playwright looks only now and then. React renders a click in a microtask. */
 const timedMove = (mayPlay: boolean): string => `(async () => {
   const place = document.querySelector('.place')
-  const button = (${mayPlay} && place.querySelector('.hand :enabled')) || place.querySelector('.moves :enabled')
-  const begunAt = performance.now()
-  await button.click()
-  await place.querySelector('.suits :enabled')?.click()
-  if (!place.disabled) throw new Error('the tap has made no move')
-  await new Promise((resolve, reject) => {
-    new MutationObserver(resolve).observe(place, { attributeFilter: ['disabled'] })
-    setTimeout(reject, ${timeout}, new Error('the move is not confirmed'))
+  const changeOf = (attribute) => new Promise((resolve, reject) => {
+    new MutationObserver(resolve).observe(place, { attributeFilter: [attribute] })
+    setTimeout(reject, ${timeout}, new Error('the place stays ' + attribute))
   })
+  let begunAt
+  async function tap(first, second = first) {
+    if (place.disabled) await changeOf('disabled')
+    begunAt = performance.now()
+    await (place.querySelector(first) ?? place.querySelector(second)).click()
+  }
+  await tap('${mayPlay ? '.hand' : '.moves'} :enabled', '.moves :enabled')
+  if (place.querySelector('.suits')) await tap('.suits button')
+  if (place.ariaBusy !== 'true') throw new Error('the tap has made no move')
+  await changeOf('aria-busy')
   const refusal = place.querySelector('output').textContent
   if (refusal) throw new Error(refusal)
   return performance.now() - begunAt

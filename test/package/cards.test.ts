@@ -32,8 +32,8 @@ beforeAll(async () => {
   project.write('src/dealer.ts', project.read('src/dealer.ts').replace(/= replicate\(.*/, `$&; ${probe}`))
   const guestPage = project.read('src/guest-page.tsx')
   project.write('src/guest-page.tsx', guestPage.replace('if (error)', 'Object.assign(globalThis, { table }); $&'))
-  const version = `const version: number = Reflect.get(globalThis, 'deployed') ?? 2`
-  project.write('src/rules.ts', project.read('src/rules.ts').replace('const version = 2', version))
+  const version = `const version: number = Reflect.get(globalThis, 'deployed') ?? 3`
+  project.write('src/rules.ts', project.read('src/rules.ts').replace('const version = 3', version))
   await project.install((await pack(project.folder)).tarball)
   await project.run('npm', 'run', 'build')
   const args = [project.own('comity'), 'serve', 'dist', '--host', '127.0.0.1', '--port', '0', '--state', '']
@@ -116,12 +116,12 @@ async function scanAgain({ laptop, phones }: Party, player: Device): Promise<voi
 
 /** The phone loads the app with a higher `version`, as after a deploy. */
 async function loadNewerRules(laptop: Device, phone: Device): Promise<void> {
-  await phone.page.addInitScript('globalThis.deployed = 3')
+  await phone.page.addInitScript('globalThis.deployed = 4')
   await phone.page.reload()
   await expect(phone.banner).toHaveText('The game was updated. Reload the page on the table.')
   await expect(laptop.banner).toHaveText('The game was updated. Reload to play on.')
   for (const device of [laptop, phone]) await device.shoot('newer-rules')
-  await laptop.page.addInitScript('globalThis.deployed = 3')
+  await laptop.page.addInitScript('globalThis.deployed = 4')
   await laptop.page.reload()
   expect(await phone.hand()).not.toEqual([])
   await allSay([laptop, phone], '')
@@ -182,7 +182,7 @@ async function closeInMidMove(party: Party, second: Device): Promise<void> {
   const hasMove = laptop.page.waitForEvent('console', (line) => line.text() === 'has the move')
   await timed('the laptop closes in mid-move, until each phone shows the next move', async () => {
     await drawsOnce(party, (player) => Promise.all([hasMove.then(() => laptop.closeTab()), player.move()]))
-    const hasPassed = `document.querySelector('.felt p').textContent === '${name} passed.'`
+    const hasPassed = `document.querySelector('.felt p').textContent.startsWith('${name} passed.')`
     await Promise.all(phones.map(({ page }) => page.waitForFunction(hasPassed)))
   })
 }
@@ -270,6 +270,8 @@ it.runIf(isThorough)(
     })
     while (waits.length < 20) waits.push(await awake.move())
     printWait('three phones are frozen, the slowest of 20 moves', Math.max(...waits))
+    for (const { page } of [laptop, awake])
+      await expect(page.locator('.felt p')).toHaveText('Ann passed. Ben, Cy and Dee are away, and were skipped.')
     for (const device of [laptop, awake]) await device.shoot('away')
     for (const { processes } of frozen) processes.wake()
     await timed('three phones wake, until they are back', () => expect(away).toHaveCount(0))

@@ -249,9 +249,9 @@ it(
 )
 
 it(
-  'the last player reloads, and gains no time',
+  'the last player gains no time by a reload, nor an absent one when the other closes her tab',
   async () => {
-    const { ann, ben, cy } = await meet('10+0')
+    const { ann, ben, cy, link } = await meet('10+0')
     await move(ann, 'e2', 'e4')
     await allShow([ben, cy], 'e4')
     await ann.goto('about:blank')
@@ -265,6 +265,16 @@ it(
     expect(await secondsOn(clock)).toBeLessThanOrEqual(before + 4)
     await move(ben, 'e7', 'e5', 'tap')
     await allShow([cy], 'e4 e5')
+
+    await cy.goto('about:blank')
+    const far = ben.locator('#far-clock')
+    const watched = (await secondsOn(far)) - 15
+    await expect.poll(() => secondsOn(far)).toBeLessThanOrEqual(watched)
+    await Promise.all([ben.waitForEvent('close'), ben.close({ runBeforeUnload: true })])
+    await ann.goto(link)
+    await says(ann, 'Your move')
+    await expect(statusOf(ann)).toHaveText('Saved')
+    expect(await secondsOn(ann.locator('#near-clock'))).toBeLessThanOrEqual(watched + 5)
   },
   busy,
 )

@@ -86,6 +86,12 @@ export class Device {
     return this.page.getByRole('button', { name, exact: true })
   }
 
+  /** A real click waits for frames, which five browsers on two cores draw late. */
+  async press(name: string): Promise<void> {
+    await expect.poll(() => this.button(name).isEnabled(), { intervals: [50] }).toBe(true)
+    await this.button(name).dispatchEvent('click')
+  }
+
   async giveName(name: string = this.name): Promise<void> {
     await this.page.getByLabel('Your name').fill(name)
     await this.button('Join').click()
@@ -100,8 +106,7 @@ export class Device {
   async answer(question: number): Promise<number> {
     const { choices, right } = questions[question] as (typeof questions)[number]
     await this.shows(question)
-    // A real click waits for frames, which five browsers on two cores draw late.
-    await this.button(choices[right] as string).dispatchEvent('click')
+    await this.press(choices[right] as string)
     const { at, verdict } = await this.sees(
       ({ step, verdict }) => step === stepOf(question) && /\d+ points/.test(verdict),
     )
@@ -225,11 +230,12 @@ export class Party {
     return devices as { [I in keyof Names]: Device }
   }
 
-  /** The first of these devices asks the next question. Resolves when all of them show it. */
+  /** The first of these devices asks the next question. Resolves when all of them show it, and take a tap. */
   async ask(devices: readonly Device[]): Promise<void> {
-    await devices[0]?.button(this.question < 0 ? 'Start the quiz' : 'Next question').dispatchEvent('click')
+    await devices[0]?.press(this.question < 0 ? 'Start the quiz' : 'Next question')
     this.question += 1
     await Promise.all(devices.map((device) => device.shows(this.question)))
+    await Promise.all(devices.map(({ page }) => page.locator('fieldset.page:enabled').waitFor()))
   }
 
   /** These devices answer at once. Resolves with the times at which the last one sees its confirmation, and the solution. */

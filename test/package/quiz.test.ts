@@ -191,13 +191,14 @@ it(
     await party.answer(devices)
     for (let question = 1; question < questions.length; question++) {
       await party.ask([ann])
-      await ann.button('Stop waiting').dispatchEvent('click')
+      await ann.press('Stop waiting')
     }
-    await ann.button('Show the result').dispatchEvent('click')
+    await ann.press('Show the result')
     await expect(ben.button('Play again')).toBeVisible()
     for (const device of devices) await device.shoot('result')
     await ben.button('Play again').click()
-    await ann.button('Start the quiz').click()
+    // The second half of this double tap would be an answer.
+    await ann.button('Start the quiz').dblclick({ delay: 100 })
     for (const { page } of devices) {
       await expect(page.locator('.step span').first()).toHaveText(`Question 1 of ${questions.length}`)
       await expect(page.locator('.choices button').first()).toBeEnabled()

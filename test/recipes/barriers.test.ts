@@ -64,8 +64,12 @@ it('two people who are online in turn play a round, and neither sees the open mo
     await network.advance(5_000)
     const board = () => document.querySelector('pre')?.textContent
     const [before, button] = [board(), [...document.querySelectorAll('button')].find((one) => one.textContent === move)]
-    // A double click is one move.
-    for (const _ of [1, 2]) button?.click()
+    // A double tap is one move, also if the round passes between its halves.
+    for (const timeStamp of [1_000, 1_400]) {
+      const tap = new (document.defaultView as typeof window).MouseEvent('click')
+      button?.dispatchEvent(Object.defineProperty(tap, 'timeStamp', { value: timeStamp }))
+      await network.advance(400)
+    }
     await network.advance(5_000)
     const seen = [before, board(), button?.disabled]
     tab.close()

@@ -14,7 +14,8 @@ async function nim(network: TestNetwork, user: string, browser = user) {
   const join = (name: string, options: JoinOptions) => tab.join(name, { ...options, user })
   await evaluate(blockOf(page, "'nim'"), { join, replicate, document, yourName: user })
   await network.advance(5_000)
-  const shown = () => [...document.querySelectorAll('button')].filter(({ hidden }) => !hidden)
+  const inPlaces = () => [...document.querySelectorAll('button')].filter(({ hidden }) => !hidden)
+  const shown = () => inPlaces().filter(({ disabled }) => !disabled)
   const click = (text: string) =>
     shown()
       .find(({ textContent }) => textContent === text)
@@ -24,7 +25,7 @@ async function nim(network: TestNetwork, user: string, browser = user) {
     await network.advance(1_000)
   }
   const [board, hint] = [0, 1].map((i) => () => document.querySelectorAll('p')[i]?.textContent) as [Text, Text]
-  return { tab, click, press, board, hint, buttons: () => shown().map(({ textContent }) => textContent) }
+  return { tab, inPlaces, click, press, board, hint, buttons: () => shown().map(({ textContent }) => textContent) }
 }
 type Text = () => string | undefined
 
@@ -53,6 +54,25 @@ it('the lobby seats each person once, a third one watches, and the game outlives
   expect([again, ben, cy].map(({ board }) => board())).toEqual(Array(3).fill('15 sticks. Ben moves.'))
   for (const { press } of [ben, again, ben, again, ben]) await press('Take 3')
   expect([cy.board(), cy.buttons()]).toEqual(['Ben has won.', ['New game']])
+})
+
+it('no button takes the place of another, so the second half of a double tap does nothing', async () => {
+  await using network = createNetwork()
+  const [ada, ben] = [await nim(network, 'Ada'), await nim(network, 'Ben')]
+  for (const { press } of [ada, ben]) await press('Sit down')
+  async function doubleTap({ inPlaces }: typeof ada, text: string): Promise<void> {
+    const place = inPlaces().findIndex(({ textContent }) => textContent === text)
+    for (const _ of [1, 2]) {
+      inPlaces()[place]?.click()
+      await network.advance(400)
+    }
+  }
+  await doubleTap(ada, 'Start')
+  expect(ben.board()).toBe('21 sticks. Ada moves.')
+  for (const { press } of [ada, ben, ada, ben, ada, ben]) await press('Take 3')
+  await ada.press('Take 2')
+  await doubleTap(ben, 'Take 1')
+  expect(ada.board()).toBe('Ben has won.')
 })
 
 it('the others play a new game without a player who has gone', async () => {

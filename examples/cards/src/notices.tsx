@@ -2,6 +2,7 @@
 import type { GuestWaiting } from 'comity/guests'
 import { type ReactNode, useEffect } from 'react'
 import { Logo } from './card'
+import { NewTable } from './new-table'
 
 export const notices: Record<GuestWaiting['reason'] | 'old-member' | 'outdated' | 'dropped', string> = {
   signaling: 'No connection. Check the Wi-Fi.',
@@ -31,7 +32,9 @@ export function Opening(): ReactNode {
       <Logo />
       <h1>Looking for the table…</h1>
       <p className="late">
-        Check that the table is open, or <a href="#new">start a new table</a>.
+        Check that the table is open.
+        <br />
+        <NewTable />
       </p>
     </main>
   )
@@ -45,7 +48,7 @@ export function Closed({ error }: { error: Error & { reason?: string } }): React
       <Logo />
       <h1>{title}</h1>
       <p>{advice}</p>
-      <a href="#new">Start a new table</a>
+      <NewTable />
     </main>
   )
 }

@@ -2,6 +2,7 @@
 import { type FormEvent, type ReactNode, useState } from 'react'
 import { Face, Pip } from './card'
 import { type Card, fits, type Move, nameMax, rankOf, suits, type View } from './rules'
+import { useIsNew } from './use-is-new'
 import { useTask } from './use-task'
 
 type Send = (move: Move) => void
@@ -16,12 +17,17 @@ export function Place({ view, user, dispatch }: Props): ReactNode {
   const { run, isBusy, refusal } = useTask()
   const send: Send = (move) => run(dispatch(move))
   const { hand, phase, turn } = view
+  // A tap on the hand moves its cards and buttons, and the turn may come back at once.
+  const [taps, setTaps] = useState(0)
+  const isNew = useIsNew(String(taps)) && taps > 0
   return (
-    <fieldset className="place" disabled={isBusy}>
+    <fieldset className="place" disabled={isBusy || isNew} aria-busy={isBusy}>
       <output>{refusal}</output>
       {!hand && <NameForm send={send} />}
       {hand && phase === 'lobby' && <p>You have a seat. The table deals when all are here.</p>}
-      {hand && phase === 'playing' && <Hand view={view} isInTurn={turn === user} send={send} />}
+      {hand && phase === 'playing' && (
+        <Hand view={view} isInTurn={turn === user} send={send} onTap={() => setTaps(taps + 1)} />
+      )}
       {hand && phase === 'over' && <p>Keep this page open for a rematch.</p>}
     </fieldset>
   )
@@ -52,17 +58,30 @@ function NameForm({ send }: { send: Send }): ReactNode {
   )
 }
 
-function Hand({ view, isInTurn, send }: { view: View; isInTurn: boolean; send: Send }): ReactNode {
+interface HandProps {
+  readonly view: View
+  readonly isInTurn: boolean
+  readonly send: Send
+  readonly onTap: () => void
+}
+
+function Hand({ view, isInTurn, send, onTap }: HandProps): ReactNode {
   const { hand, top, suit, hasDrawn, turnNumber } = view
   /** The eight for which the player is choosing a suit. A second tap puts it back. */
   const [eight, setEight] = useState<Card | null>(null)
   const playable = hand?.filter((card) => isInTurn && top && fits(card, top, suit)) ?? []
   if (eight && !playable.includes(eight)) setEight(null)
 
+  function move(action: Move): void {
+    onTap()
+    send(action)
+  }
+
   function choose(card: Card): void {
     const isEight = rankOf(card) === '8'
     setEight(isEight && card !== eight ? card : null)
-    if (!isEight) send({ type: 'play', card, turnNumber })
+    if (isEight) onTap()
+    else move({ type: 'play', card, turnNumber })
   }
 
   return (
@@ -88,7 +107,7 @@ function Hand({ view, isInTurn, send }: { view: View; isInTurn: boolean; send: S
               key={suit}
               type="button"
               aria-label={suit}
-              onClick={() => send({ type: 'play', card: eight, suit, turnNumber })}
+              onClick={() => move({ type: 'play', card: eight, suit, turnNumber })}
             >
               <Pip suit={suit} />
             </button>
@@ -100,7 +119,7 @@ function Hand({ view, isInTurn, send }: { view: View; isInTurn: boolean; send: S
             type="button"
             className="primary"
             disabled={!isInTurn || hasDrawn}
-            onClick={() => send({ type: 'draw', turnNumber })}
+            onClick={() => move({ type: 'draw', turnNumber })}
           >
             Draw a card
           </button>
@@ -108,7 +127,7 @@ function Hand({ view, isInTurn, send }: { view: View; isInTurn: boolean; send: S
             type="button"
             className="primary"
             disabled={!isInTurn || !hasDrawn}
-            onClick={() => send({ type: 'pass', turnNumber })}
+            onClick={() => move({ type: 'pass', turnNumber })}
           >
             Pass
           </button>

@@ -85,6 +85,18 @@ it('skips players that are away, unless all are', () => {
   expect(act(game, 'table', { type: 'online', users: ['table'] }).turn).toBe('ann')
 })
 
+it('says which players it has skipped', () => {
+  const online = (state: State, ...users: string[]) => act(state, 'table', { type: 'online', users })
+  const played = act(online(game, 'ann'), 'ann', { type: 'play', card: '2 of hearts' })
+  expect(played.news).toBe('Ann played the 2 of hearts. Ben and Cy are away, and were skipped.')
+  expect(online(played, 'ben').news).toBe('Ann is away, and was skipped.')
+  expect(online(played, 'ann', 'ben').news).toBe(played.news)
+})
+
+it('keeps the number of the turn through a deploy', () => {
+  expect(rules.migrate?.({ ...game, turnNumber: 7 }, 2).turnNumber).toBe(7)
+})
+
 it('skips one turn if two tables ask for it', () => {
   const skip = (state: State) => act(state, 'table', { type: 'skip', user: 'ann' })
   expect(skip(skip(game)).turn).toBe('ben')

@@ -12,7 +12,7 @@ export const rankOf = (card: Card): string => card.split(' of ')[0] as string
 export const suitOf = (card: Card): Suit => card.split(' of ')[1] as Suit
 
 /** Raise it with each release that changes the rules or the view. */
-export const version = 2
+export const version = 3
 /** The most players: their hands leave 21 cards to draw. */
 export const playersMax = 6
 /** The longest name, in code units: it fits under a seat. */
@@ -104,11 +104,14 @@ const undealt = { phase: 'lobby', deck: [], pile: [], suit: 'spades', turn: null
 
 export const rules: ReplicateOptions<State, Action> = {
   initial: { ...undealt, turnNumber: 0, tickets: null, players: [], online: [] },
-  reduce: (state, action, context) => skipIfAway(apply(state, action, context)),
+  reduce(state, action, context) {
+    const next = apply(state, action, context)
+    return skipAbsent(next, action.type === 'online' ? '' : next.news)
+  },
   online: (users) => ({ type: 'online', users }),
   dice: 'secret-no-reroll',
   version,
-  migrate: (state) => ({ ...state, turnNumber: 0 }),
+  migrate: (state) => ({ turnNumber: 0, ...state }),
 }
 
 /** Refuses the action unless the condition holds. The player reads the text, so it must name no hidden card. */
@@ -230,11 +233,19 @@ function endTurn(state: State, news: string): State {
   return { ...state, turn: next.user, turnNumber: state.turnNumber + 1, hasDrawn: false, news }
 }
 
-/** Passes the turn on to the next player that is online. While all players are away, the turn stays. */
-function skipIfAway(state: State): State {
-  const present = state.players.filter(({ user }) => state.online.includes(user))
-  const stays = state.phase !== 'playing' || present.length === 0 || present.some(({ user }) => user === state.turn)
-  return stays ? state : skipIfAway(endTurn(state, state.news))
+/** Passes the turn on to the next player that is online, and says so after `news`. While all are away, the turn stays. */
+function skipAbsent(state: State, news: string): State {
+  const { phase, players, turn, online } = state
+  const at = players.findIndex(({ user }) => user === turn)
+  const inOrder = [...players.slice(at), ...players.slice(0, at)]
+  const count = inOrder.findIndex(({ user }) => online.includes(user))
+  if (phase !== 'playing' || count <= 0) return state
+  const names = inOrder.slice(0, count).map(({ name }) => name)
+  const skipped =
+    count === 1
+      ? `${names[0]} is away, and was skipped.`
+      : `${names.slice(0, -1).join(', ')} and ${names.at(-1)} are away, and were skipped.`
+  return names.reduce((next) => endTurn(next, `${news} ${skipped}`.trim()), state)
 }
 
 function playerInTurn({ phase, players, turn, turnNumber }: State, user: string, named: number): Player {

@@ -7,10 +7,12 @@ import { type ReactNode, useCallback, useEffect, useState, useSyncExternalStore 
 import { type Dealer, startDealer } from './dealer'
 import { Felt } from './felt'
 import { Invite } from './invite'
+import { NewTable } from './new-table'
 import { notices } from './notices'
 import { Place } from './place'
 import { type View, viewOf } from './rules'
 import { stayAwake } from './stay-awake'
+import { useIsNew } from './use-is-new'
 import { useTask } from './use-task'
 
 /** The bar's invite link makes a member, so its words must keep it from the players. */
@@ -87,7 +89,7 @@ function TablePage({ room, dealer, newerPhone }: Props): ReactNode {
                 Play on this device
               </button>
             )}
-            {view.phase !== 'playing' && <a href="#new">Start a new table</a>}
+            {view.phase !== 'playing' && <NewTable />}
           </footer>
         </aside>
       </div>
@@ -98,9 +100,10 @@ function TablePage({ room, dealer, newerPhone }: Props): ReactNode {
 function Controls({ dealer, view: { phase, seats, turn, turnNumber } }: { dealer: Dealer; view: View }): ReactNode {
   const { run, isBusy, refusal } = useTask()
   const watching = useObservable(dealer.guests.online).filter(({ user }) => !seats.some((seat) => seat.user === user))
+  const isNew = useIsNew(`${phase} ${turnNumber}`)
   const mayDeal = seats.length >= 2
   return (
-    <fieldset className="controls" disabled={isBusy}>
+    <fieldset className="controls" disabled={isBusy || isNew}>
       {phase !== 'playing' && (
         <button type="button" className="primary" disabled={!mayDeal} onClick={() => run(dealer.deal())}>
           {phase === 'lobby' ? 'Deal' : 'Rematch'}

@@ -8,7 +8,7 @@ export interface Task {
   readonly refusal: string
 }
 
-/** The state of a group of buttons. They are disabled while a call is under way, so a double tap is one move. */
+/** The state of a group of buttons. They are disabled while a call is under way. */
 export function useTask(): Task {
   const [state, setState] = useState({ isBusy: false, refusal: '' })
   function run(call: Promise<unknown>): void {

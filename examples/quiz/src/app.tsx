@@ -2,9 +2,10 @@
 import { useReplicated, useRoom } from 'comity/react'
 import { type ReactNode, useState } from 'react'
 import { Invite } from './invite'
-import { Question } from './question'
+import { isSolvedIn, Question } from './question'
 import { questions } from './questions'
 import { type Action, type Move, type Quiz, rules, scores } from './rules'
+import { useIsNew } from './use-is-new'
 import { useNames } from './use-names'
 
 export type Send = (move: Move) => void
@@ -19,6 +20,8 @@ export function App(): ReactNode {
     onDropped: ({ action }) => action.type === 'answer' && setTrouble(lost),
   })
   const quiz = game.current
+  const isPlayer = quiz.players.includes(useRoom().user)
+  const isNew = useIsNew([game.isLoaded, isPlayer, quiz.round, quiz.question, isSolvedIn(game)].join())
 
   function dispatch(action: Action): void {
     // A page also says by itself that the time is up, and the banner outlasts that.
@@ -33,7 +36,7 @@ export function App(): ReactNode {
         {game.outdated ? 'The quiz was updated. Reload to play on.' : trouble}
       </p>
       {game.isLoaded && (
-        <div className="page">
+        <fieldset className="page" disabled={isNew}>
           <main>
             {quiz.question < 0 && <Lobby quiz={quiz} send={send} />}
             {questions[quiz.question] && <Question key={`${quiz.round} ${quiz.question}`} game={game} send={send} />}
@@ -44,7 +47,7 @@ export function App(): ReactNode {
             <Scores quiz={game.confirmed} />
             <Invite />
           </aside>
-        </div>
+        </fieldset>
       )}
     </>
   )

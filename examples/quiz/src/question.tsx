@@ -14,12 +14,10 @@ const lookEvery = 250
 export function Question({ game, send }: { game: Game; send: Send }): ReactNode {
   const { user } = useRoom()
   const nameOf = useNames()
-  const { round, question, endsAt, players, answers } = game.current
+  const { question, endsAt, players, answers } = game.current
   const { text, choices, right } = questions[question] as Asked
   const chosen = answers[question]?.get(user)?.choice
-  // A prediction could give the solution away, and then take it back.
-  const { confirmed } = game
-  const isSolved = confirmed.round === round && confirmed.question === question && confirmed.endsAt === null
+  const isSolved = isSolvedIn(game)
   const secondsLeft = useSecondsLeft(game)
 
   // Any page may say that the time is up.
@@ -68,6 +66,12 @@ export function Question({ game, send }: { game: Game; send: Send }): ReactNode 
       )}
     </>
   )
+}
+
+/** Whether the present question has ended. A prediction could give the solution away, and then take it back. */
+export function isSolvedIn({ current: { round, question }, confirmed }: Game): boolean {
+  const isAsked = question in questions && confirmed.round === round && confirmed.question === question
+  return isAsked && confirmed.endsAt === null
 }
 
 function verdict({ current, confirmed }: Game, user: string, isSolved: boolean): string {
