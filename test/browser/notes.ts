@@ -108,7 +108,7 @@ export async function removeAndRestore({ ann, ben }: People): Promise<void> {
   await ben.getByRole('link', { name: 'All notes' }).click()
   await shows(ann, 'Only you are here')
   await expect(editorOf(ann)).toContainText('and water')
-  await expect(ben.getByRole('listitem')).toContainText(/Packing listOpened .*\d/)
+  await expect(ben.getByRole('listitem')).toContainText(/Packing list.*\d:\d\d/)
   await expect(ben.getByText('Not sent yet')).toBeHidden()
   await shoot(ben, 'phone-list')
   await press(ben, 'Remove')

@@ -39,7 +39,7 @@ export function List({ notes }: { notes: Rooms }): ReactNode {
             <div>
               <a href={`#${note.invite}`}>{titleOf(note)}</a>
               <small>
-                Opened <time>{dates.format(note.openedAt)}</time>
+                <time>{dates.format(note.openedAt)}</time>
                 {note.hasUnsentWork && ' · Not sent yet'}
               </small>
             </div>
