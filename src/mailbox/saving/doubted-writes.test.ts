@@ -130,6 +130,45 @@ describe('[X10] her line falls silent, she types, and she locks her phone', () =
   })
 })
 
+describe('[X10] she sets a key just before her history ends', () => {
+  const stories = [
+    ['saved before', 'new', []],
+    ['changed in that history', 'new', []],
+    ['changed by Ben', 'his', [['note', 'new']]],
+  ] as const
+  // The merge comes about 1.2 s after she has woken.
+  const instants = everyNth([1_000, 0, 300, 600, 800, 900, 1_100, 1_200, 1_300], 9)
+  const cases = instants.flatMap((ms) => stories.map((story) => [...story, ms] as const))
+  it.each(cases)('the key was %s, and becomes %s (%j, %i ms after waking)', async (...given) => {
+    const [story, value, conflicts, ms] = given
+    const { sit, doubles, network, done } = await planTable({})
+    const ann = await sit('ann')
+    await ann.set('note', 'old')
+    // A holder's calls go to the host during a visit too.
+    await done(ann.barrier.join())
+    await network.settle()
+    doubles.setLine('ann', 'silent')
+    await ann.set('title', 'hers')
+    if (story.endsWith('history')) await ann.set('note', 'older')
+    doubles.setAsleep('ann', true)
+    await network.advance(45_000)
+    const ben = await sit('ben')
+    await ben.set('title', 'his')
+    if (story.endsWith('Ben')) await ben.set('note', 'his')
+    await ben.saved()
+    await ben.crash()
+    doubles.setLine('ann', 'up')
+    doubles.setAsleep('ann', false)
+    await network.advance(ms)
+    // A write that has not got into her history is made on Ben's value.
+    const isLate = await done(ann.room.store.set('note', 'new').then(Boolean, () => false))
+    await ann.saved()
+    const { note } = await ann.store()
+    const notes = listed(ann).filter(([key]) => key === 'note')
+    expect([note, notes]).toEqual(isLate ? ['new', []] : [value, conflicts])
+  })
+})
+
 describe('[X10] her write reaches the room, and its answer does not', () => {
   const cases = [5, 0, 2, 8, 12, 18, 25, 35].flatMap((ms) =>
     (['closes', 'sleeps'] as const).flatMap((end) => ['item', 'note'].map((key) => [key, ms, end] as const)),
