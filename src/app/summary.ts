@@ -136,6 +136,7 @@ function causeOf(
   const isOffline = globalThis.navigator?.onLine === false
   // A waiting action would advise a person to go online, which she is.
   if (!isOffline && error instanceof MailboxError && error.reason === 'unreachable') return 'noServer'
+  if (!isOffline && why && isReady && error instanceof MailboxError && error.reason === 'limit') return 'refused'
   if (why && isReady) return 'actionWaits'
   if (isOffline) return 'offline'
   // The page is about to go on with another pass, or to say that its link was replaced.

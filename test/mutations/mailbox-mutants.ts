@@ -126,6 +126,14 @@ export const mailboxMutants: readonly RoomMutant[] = [
     cites: ['X10'],
   },
   {
+    file: 'mailbox/sending/sender.ts',
+    tests: story('witness/decisions', 'has just been told'),
+    name: "a lone page's win is told before the box has it",
+    find: 'return () => this.#work.saved >= work',
+    replace: 'return () => work > 0',
+    cites: ['X13'],
+  },
+  {
     file: 'mailbox/copies/box.ts',
     tests: story('copies/races', 'two pages race'),
     name: 'a change removes the copies that it ends at once',

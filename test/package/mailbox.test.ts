@@ -216,6 +216,25 @@ describe.skipIf(process.platform === 'win32')('a room with a mailbox', { timeout
     expect(moves).toEqual(['e4', 'e5', 'Nf3'])
   })
 
+  it('[X13] Ann is told her number once the box has it, so Ben gets the next although her browser is killed at once', async () => {
+    const { ann, ben, link } = await found()
+    await reach(ann, 'saved')
+    const context = ann.page.context()
+    await ann.cutMailbox('fail')
+    const hers = ann.page.evaluate(() => room.counter('invoices').add())
+    let isTold = false
+    void hers.then(() => (isTold = true))
+    await ann.sees('unreachable')
+    await ann.page.evaluate(() => room.store.set('title', 'Our tour'))
+    expect(isTold).toBe(false)
+    await context.unrouteAll()
+    expect(await hers).toBe(1)
+    expect(await ann.page.evaluate(() => room.counter('invoices').add())).toBe(2)
+    await ann.kill()
+    await enter(ben, link)
+    expect(await ben.page.evaluate(() => room.counter('invoices').add())).toBe(3)
+  })
+
   it('[X3] a guest that Ben has revoked stays out when Ann returns alone, and another gets in', async () => {
     const { ann, ben, cy, link } = await found()
     const invite = (): Promise<string> => ann.page.evaluate(() => guests.invite({ role: 'reader' }))

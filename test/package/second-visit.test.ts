@@ -93,8 +93,8 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
 
   it('a person returns alone, keeps her lock when the last leaver comes, and no clap is lost', async () => {
     const { ann, bob, link } = await meet()
-    // With the mailbox, the two would not work apart.
-    for (const one of [ann, bob]) await one.cutMailbox('fail')
+    // With a mailbox, the two would not work apart.
+    for (const one of [ann, bob]) await one.cutMailbox('missing')
     await ann.close()
     for (let claps = 0; claps < 3; claps++) await bob.press('Applause')
     await bob.page.evaluate(() => Promise.all(['title', 'place'].map((key) => room.store.set(key, 'of Bob'))))
@@ -105,7 +105,7 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     for (let claps = 0; claps < 2; claps++) await ann.press('Applause')
     await ann.page.evaluate(() => Promise.all(['title', 'place'].map((key) => room.store.set(key, 'of Ann'))))
     await ann.sees('Applause: 3')
-    await ann.sees(`Only on this device${hosting === 'npm run dev' ? ' · The server does not answer' : ''}`)
+    await ann.sees('Only on this device')
     await photograph(ann, 'alone')
 
     await bob.open(link)

@@ -54,9 +54,12 @@ export class Visitor {
     this.#browser = null
   }
 
-  /** From now until the browser ends, its requests to a mailbox fail or get no answer. Signaling goes on. */
-  async cutMailbox(how: 'fail' | 'hang'): Promise<void> {
-    await this.page.context().route(/comity-mailbox/, (route) => how === 'fail' && route.abort())
+  /** From now until the browser ends, its requests to a mailbox fail, get no answer, or find no mailbox. Signaling goes on. */
+  async cutMailbox(how: 'fail' | 'hang' | 'missing'): Promise<void> {
+    await this.page.context().route(/comity-mailbox/, (route) => {
+      if (how === 'missing') return route.fulfill({ status: 404, headers: { 'access-control-allow-origin': '*' } })
+      return how === 'fail' && route.abort()
+    })
   }
 
   press(name: string): Promise<void> {

@@ -17,7 +17,7 @@ async function openTickets({ network, done }: Awaited<ReturnType<typeof planTrip
   return { page, button, line: () => summary.current.text }
 }
 
-it('gives people who come in turn one ticket each, and says when only this device has one', async () => {
+it('gives people who come in turn one ticket each, and none while the mailbox fails', async () => {
   const trip = await planTrip()
   const { network, until } = trip
   for (const [i, name] of ['ann', 'ben', 'ann', 'cat'].entries()) {
@@ -26,9 +26,13 @@ it('gives people who come in turn one ticket each, and says when only this devic
     if (name === 'cat') network.cutMailbox()
     button.click()
     await until(() => line().startsWith('Saving…'))
-    await until(() => !line().startsWith('Saving…'))
+    if (name === 'cat') {
+      await network.advance(20_000)
+      expect(button.textContent).not.toBe('Ticket 4')
+      network.healMailbox()
+    }
+    await until(() => line() === 'Saved')
     expect(button.textContent).toBe(`Ticket ${i + 1}`)
-    expect(line()).toMatch(name === 'cat' ? /^Only on this device/ : /^Saved$/)
     page.crash()
   }
 })
@@ -66,29 +70,27 @@ it("passes work on through the app's own storage", async () => {
   expect(await (await enter('ben', options)).store()).toEqual({ city: 'Porto' })
 })
 
-it('[X7][X8] her call has won and saved follows, but only his seat is ever shown as final', async () => {
+it('[X7][X8] a pair without the server wins a seat, but only that of the third person is final', async () => {
   const { enter, network, done, until } = await planTrip()
   const saved = ({ room }: { room: Room }) => until(() => entry.observeSaving(room).current.state === 'saved')
-  async function showSeat({ room }: { room: Room }) {
-    const shown: string[] = []
-    const show = (text: string) => shown.at(-1) !== text && shown.push(text)
-    const take = await evaluate<() => Promise<boolean>>(blockOf(manual, 'seat/7'), { ...entry, room, show }, 'take')
-    return { shown, take }
+  async function sit({ room }: { room: Room }) {
+    const isFinal = await evaluate<() => boolean>(blockOf(manual, 'seat/7'), { ...entry, room }, 'isFinal')
+    const seat = room.store.observe('seat/7')
+    seat.subscribe(() => {})
+    expect(await done(room.store.compareAndSet('seat/7', { revision: 0 }, room.user))).toBe(true)
+    await until(() => seat.current?.value === room.user)
+    return isFinal
   }
-  const ann = await enter('ann')
-  await saved(ann)
-  const hers = await showSeat(ann)
-  ann.room.unmerged.subscribe((writes) => void ann.room.dismiss(writes.map(({ id }) => id)))
-  expect(await done(hers.take())).toBe(true)
-  network.goOffline('ann')
-  const ben = await enter('ben')
-  const his = await showSeat(ben)
-  expect(await done(his.take())).toBe(true)
-  await saved(ben)
-  network.goOnline('ann')
-  await saved(ann)
-  expect(hers.shown).toEqual(['Free', 'Yours, but not final yet', 'Taken'])
-  expect([his.shown.includes('Taken'), his.shown.at(-1)]).toEqual([false, 'Yours'])
+  const [ann, ben] = [await enter('ann'), await enter('ben')]
+  await until(() => ann.room.members.current.filter(({ role }) => role === 'voter').length === 2)
+  await Promise.all([saved(ann), saved(ben)])
+  network.cutMailbox()
+  const isHers = await sit(ann)
+  await network.advance(5_000)
+  expect(isHers()).toBe(false)
+  for (const { page } of [ann, ben]) page.crash()
+  network.healMailbox()
+  await until(await sit(await enter('cat')))
 })
 
 itRunsEveryBlock(manual)

@@ -42,7 +42,7 @@ async function largeRoom() {
 describe('[X11] a room with changes', () => {
   it('keeps version 1 while it is small', async () => {
     const { visit, versions, storage } = await withChanges()
-    await visit('ann', ({ set }) => set('photo', photo(20_000)))
+    await visit('ann', ({ set }) => set('photo', photo(1_500)))
     expect([versions(), storage.copies.size]).toEqual([[1], 1])
   })
 

@@ -221,6 +221,8 @@ describe('[S19] a merge carries lasting votes', () => {
     const { ann, ben, part, heal, sit, network, done } = await apart()
     await part()
     const al = await sit('ann', 'al')
+    await network.advance(2_000)
+    await done(al.room.recover({ acceptDataLoss: true }))
     const results = []
     for (let i = 0; i < 3; i++) results.push(await done(Promise.all([ann.move('rock'), al.move('paper')])))
     void ann.move('rock')

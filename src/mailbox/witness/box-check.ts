@@ -9,7 +9,7 @@ const freshFor = 2_000
 /** Time between two looks during a wait, ms. No event tells of a pong. */
 const lookEvery = 50
 /** A person hears why a decision waits after this long, ms: as long as the start of a visit is silent. */
-const tellAfter = 2_500
+export const tellAfter = 2_500
 
 const message = 'this page reads its mailbox before a decision, and the answer is late'
 
@@ -42,6 +42,7 @@ export class BoxCheck {
     this.#owner = owner
   }
 
+  /** The page has stood still or has lacked its box, so its last list is not fresh. */
   paused(): void {
     this.#hasPaused = true
   }
@@ -97,7 +98,7 @@ export class BoxCheck {
       this.#owner.look()
       if (this.#hasPaused && tries === 1) continue
       if (hasList()) break
-      if (surroundings().answer && this.#now < giveUpAt && !peer.connection.ended) continue
+      if (!reader.error && surroundings().answer && this.#now < giveUpAt && !peer.connection.ended) continue
       this.#failedAt = reader.readAt
       return false
     }

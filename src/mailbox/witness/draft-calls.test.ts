@@ -153,7 +153,7 @@ describe('[X10] a box that fails keeps no write from the disk', () => {
     expect(await visit('ben', (ben) => ben.store())).toEqual({ city: 'Porto', seat: 'Ben', note: 'hers' })
   })
 
-  it.each([true, false])('a decision waits for the box, which returns in time: %s', async (isBack) => {
+  it.each([true, false])('a decision waits for the box, which returns within the visit: %s', async (isBack) => {
     const { ann, network, until, reasons, mend } = await failing(fail)
     let won: boolean | undefined
     void ann.room.store.compareAndSet('seat', { revision: 0 }, 'Ann').then((result) => {
@@ -164,12 +164,13 @@ describe('[X10] a box that fails keeps no write from the disk', () => {
     await network.advance(6_000)
     expect(won).toBeUndefined()
     expect(reasons.at(-1)?.message).toContain('mailbox')
-    if (isBack) mend()
+    if (!isBack) await network.advance(30_000)
+    expect(won).toBeUndefined()
+    mend()
     const writes: Promise<unknown>[] = []
     const waited = await until(() => writes.push(ann.room.store.set('note', typed++)) && won !== undefined)
-    expect(won).toBe(!isBack)
-    expect(waited).toBeLessThan(isBack ? 4_000 : 11_000)
-    mend()
+    expect(won).toBe(false)
+    expect(waited).toBeLessThan(isBack ? 4_000 : 6_000)
     await ann.saved()
     await Promise.all(writes)
     expect(await ann.store()).toEqual({ city: 'Porto', seat: 'Ben', note: typed - 1 })

@@ -300,20 +300,28 @@ describe('[X7][X10] a late pong is no outage', () => {
     ])
   })
 
-  it.each([6_000, 9_000])('writes and locks go on with the line, after a stall of %i ms in an upload', async (ms) => {
+  it.each([6_000, 9_000])('writes and edits go on with the line, after a stall of %i ms in an upload', async (ms) => {
     const { ann, doubles, network, gap, timeOf, until } = await together(1)
+    const edit = (text: string) => {
+      const field = editKey<string>(ann.room.store, 'plan')
+      field.update(() => text)
+      return field.finish()
+    }
     // An upload of 40 s, as that of 10 MB at 2 Mbit/s.
     doubles.mailbox.uploadRate = 1.5
     await ann.set('photo', crypto.getRandomValues(new Uint8Array(60_000)))
     await network.advance(2_900)
     await gap('ann', 'silent', ms)
+    // X13: the copy with this grant has the photo too.
+    const asked = ann.room.locks.request('till', () => 'granted')
     for (let i = 0; i < 6; i++) {
-      const calls = [ann.room.store.set('note', i), ann.room.locks.request('plan', () => {})]
+      const calls = [ann.room.store.set('note', i), edit(`${i}`)]
       expect(await timeOf(Promise.all(calls))).toBeLessThan(i === 0 ? 3_000 : 500)
       await network.advance(1_000)
     }
     expect(savingOf(ann)).toBe('saving')
     await until(() => savingOf(ann) === 'saved', 120_000)
+    expect(await asked).toBe('granted')
   })
 
   const jumps = [0, 300, 600].flatMap((after) => [1_500, 2_000].map((lag) => [2 * lag, after] as const))
@@ -413,8 +421,8 @@ describe('[X10] a lone page decides on fresh data', () => {
       times.push(await timeOf(ann.room.counter('n').add(1)))
       await network.advance(80)
     }
-    // Virtual time also follows real time, so a busy machine lengthens single calls.
-    expect(times.filter((time) => time < 50).length).toBeGreaterThan(75)
+    // An upload takes 50 ms. Virtual time also follows real time, so a busy machine lengthens single calls.
+    expect(times.filter((time) => time < 100).length).toBeGreaterThan(75)
     expect(Math.max(...times)).toBeLessThan(1_000)
     expect(lists).toBeLessThan((doubles.world.now - from) / 2_000 + 2)
   })
@@ -439,12 +447,13 @@ describe('[X10] a lone page decides on fresh data', () => {
     }
   })
 
-  it.each(['fails', 'stalls'])('a box that %s delays one decision, and no hold or release', async (how) => {
+  it.each(['fails', 'stalls'])('a box that %s delays a decision, and no hold or release', async (how) => {
     const { enter, doubles, network, done, until } = await planTrip()
     const reasons: Waiting[] = []
-    const { room } = await enter('ann', { whenNoQuorum: 'reject', onWaiting: (why) => reasons.push(why) })
+    const { room } = await enter('ann', { onWaiting: (why) => reasons.push(why) })
     const [kept, given] = await done(Promise.all([room.locks.acquire('kept'), room.locks.acquire('given')]))
     await network.advance(5_000)
+    const { delay } = doubles.mailbox
     if (how === 'fails') network.cutMailbox()
     else doubles.mailbox.delay = () => 60_000
     const states = new Set<string>()
@@ -454,23 +463,15 @@ describe('[X10] a lone page decides on fresh data', () => {
       isAnswered = true
     })
     await done(given.release())
+    await network.advance(3_000)
+    expect([isAnswered, reasons.at(-1)?.message]).toEqual([false, expect.stringContaining('mailbox')])
+    await network.advance(20_000)
     expect(isAnswered).toBe(false)
-    expect(await until(() => isAnswered)).toBeLessThan(4_000)
+    network.healMailbox()
+    doubles.mailbox.delay = delay
+    // A stalled request of this double never ends early.
+    await until(() => isAnswered, how === 'fails' ? 3_000 : 130_000)
     await asked
-    if (how === 'stalls')
-      expect(reasons.at(-1)).toMatchObject({ reason: 'loading', message: expect.stringContaining('mailbox') })
-    for (let i = 0; i < 5; i++) {
-      await network.advance(4_000)
-      const from = doubles.world.now
-      expect(
-        await done(
-          room
-            .counter('n')
-            .add(1)
-            .then(() => doubles.world.now - from),
-        ),
-      ).toBeLessThan(1_000)
-    }
     expect([...states]).toEqual(['held'])
   })
 })

@@ -56,6 +56,14 @@ export const breaks: readonly DeliberateBreak[] = [
     edits: [['docs/reference/barriers.md', "('step', { parties: 2 })", "('step', { parties: 2, timeout: 30_000 })"]],
   },
   {
+    upgrade:
+      "Show `onWaiting`: a lone page's decision waits until the mailbox has it. `recover()` decides without the box.",
+    samples: [
+      'test/recipes/mailbox.test.ts: gives people who come in turn one ticket each, and says when only this device has one',
+      'test/recipes/mailbox.test.ts: [X7][X8] her call has won and saved follows, but only his seat is ever shown as final',
+    ],
+  },
+  {
     upgrade: 'Update each page and keeper of a release before 0.13.0.',
     samples: [
       'test/recipes/barriers.test.ts: [S10] in machine version 4, a party that catches up by a snapshot hears {"phase":1,"late":false}',

@@ -46,6 +46,7 @@ describe('[X7] the judge', () => {
   ] as const)('holds a seat that was shown as %s against later pages', (saving, expected) => {
     const { open, show, call, rules, ann } = court()
     const seat = call(ann, 'seat', 'seat/1', 1)
+    seat.hadCompany = true
     show(ann, saving, storeOf(seat))
     show(ann, 'saving', storeOf())
     show(ann, 'saving', listOf(seat))
@@ -55,7 +56,20 @@ describe('[X7] the judge', () => {
     expect(rules()).toEqual(expected)
   })
 
-  it('lets a page that is cut off win a saved ticket, unless that win is saved too', () => {
+  it.each([
+    ['seat', 7],
+    ['token', 6],
+  ] as const)(
+    '[X13] holds the %s of a lone page against later pages, also if it was never shown as saved',
+    (kind, next) => {
+      const { open, call, rules, ann } = court()
+      call(ann, kind, '', 7)
+      call(open('Bea'), kind, '', next)
+      expect(rules()).toEqual(['won-again'])
+    },
+  )
+
+  it('lets a group that is cut off win a saved ticket, unless that win is saved too', () => {
     const { judge, open, show, call, rules, ann } = court()
     call(ann, 'ticket', '', 7)
     show(ann, 'saved', storeOf())

@@ -163,7 +163,7 @@ export class Judge {
     page.unsavedSince = undefined
   }
 
-  /** A call has resolved. `couldKnow`: the page has had the time and the network to learn of all saved work. */
+  /** A call has resolved. `couldKnow`: false for a page of a group that is cut off from the server. */
   done(page: Witness, work: Work, couldKnow: boolean): void {
     work.doneAt = this.#options.now()
     if (work.savedAt === undefined) this.#unsaved.set(work, page)
@@ -175,8 +175,14 @@ export class Judge {
       meanwhile.find((one) => rivals.includes(one))
     if (beaten) this.doubleWins.saved += 1
     else if (rivals.length > 0) this.doubleWins.unsaved += 1
-    if (beaten && couldKnow && !beaten.isExcused)
+    if (!couldKnow) return
+    const lone = this.works.find((one) => {
+      const isEarlier = one.kind === work.kind && (one.doneAt ?? Number.POSITIVE_INFINITY) < work.begunAt
+      return !one.hadCompany && (rivals.includes(one) || (isEarlier && isBelow(work, one)))
+    })
+    if (beaten && !beaten.isExcused)
       this.convict('won-again', `${page.name} wins ${describe(work)}, although ${describe(beaten)} was saved`, beaten)
+    else if (lone) this.convict('won-again', `${page.name} wins ${describe(work)} after a lone ${describe(lone)}`, lone)
   }
 
   /** A page that says `saved` has read the counter of tickets, in a call that began at that time. */

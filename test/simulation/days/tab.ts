@@ -293,7 +293,6 @@ export class Tab {
       begunAt: world.now,
       key: '',
     }
-    const couldKnow = this.#town.couldKnow()
     judge.works.push(work)
     this.#waits.set(work, 0)
     return this.#joined
@@ -301,7 +300,8 @@ export class Tab {
         const isDone = await calls[kind](this.#appOf(room, fence), work)
         const took = ((world.now - work.begunAt) / 1_000).toFixed(1)
         this.#town.tell(`${this.name} ${isDone ? 'has done' : 'is refused'} ${describe(work)} after ${took} s`, work)
-        if (isDone) judge.done(this.#witness, work, couldKnow && this.#town.knowsAt(work.begunAt))
+        this.#noteCompany()
+        if (isDone) judge.done(this.#witness, work, !work.hadCompany || this.#town.isOnline(person))
       })
       .catch((error) => this.#rejected(kind, error, work))
       .finally(() => {
@@ -310,7 +310,15 @@ export class Tab {
       })
   }
 
+  #noteCompany(): void {
+    const members = this.#room?.members.current ?? []
+    const own = members.find(({ self }) => self)?.browserId
+    if (!this.isReady || !members.some(({ browserId, role }) => role === 'voter' && browserId !== own)) return
+    for (const work of this.#waits.keys()) work.hadCompany = true
+  }
+
   look(): void {
+    this.#noteCompany()
     const room = this.#room
     if (!room || this.#isLeaving) return
     const { firstReady, world } = this.#town

@@ -44,6 +44,8 @@ export interface Work {
   isListed?: true
   /** A person has dismissed its entry, or that of a later value of its key. */
   isDismissed?: true
+  /** Another browser has voted during its call. Otherwise a win is in the box once its call has resolved. */
+  hadCompany?: true
   /** Its history has ended while the box failed, which the manual names as a limit. */
   isExcused?: true
 }
