@@ -56,7 +56,7 @@ export interface Screen {
   readonly variables?: ReadonlyMap<string, Value | undefined>
   readonly texts?: ReadonlyMap<string, string>
   readonly moves?: readonly string[] | undefined
-  readonly unmerged?: readonly Pick<Unmerged, 'kind' | 'key' | 'value' | 'reason'>[]
+  readonly unmerged?: readonly Pick<Unmerged, 'kind' | 'key' | 'variable' | 'value' | 'reason'>[]
   readonly dropped?: readonly string[] | undefined
 }
 
@@ -98,7 +98,7 @@ export function isOnScreen({ id, kind, key }: Work, { store, variables, texts, m
 export function isOnList({ id, kind, key }: Work, { unmerged = [], dropped }: Screen, isAnyWord: boolean): boolean {
   if (kind === 'move') return dropped?.includes(id) ?? false
   return unmerged.some((write) => {
-    if (write.key !== key || write.reason === 'pending' || write.kind === 'counter') return false
+    if ((write.variable ?? write.key) !== key || write.reason === 'pending' || write.kind === 'counter') return false
     if (kind === 'deletion' || write.kind === 'deletion') return kind === write.kind
     if (kind !== 'list' && kind !== 'edit') return kind === 'booking' || write.value === id
     return isAnyWord ? String(write.value).includes(wordOf(id)) : String(write.value).endsWith(wordOf(id))
