@@ -23,8 +23,13 @@ export function markAttribute(element: Element, name: string, change: (own: stri
   }
 }
 
-/** Uses an animation, which leaves the attribute `style` to the app. jsdom has none. */
-export function markStyle(element: Element, style: Keyframe): () => void {
-  const animation = element.animate?.(style as PropertyIndexedKeyframes, { fill: 'forwards' })
-  return () => animation?.cancel()
+/** Sets one property of the inline style. An animation would be tidier, but Chromium resizes an animated checkbox. */
+export function markStyle(element: Element, name: string, value: string): () => void {
+  const { style } = element as HTMLElement
+  const own = style.getPropertyValue(name)
+  style.setProperty(name, value)
+  return () => {
+    style.setProperty(name, own)
+    if (!element.getAttribute('style')) element.removeAttribute('style')
+  }
 }

@@ -59,7 +59,7 @@ function addTag(box: Element, { name, text, color }: Editor, look: string, isAnn
   }
   follow()
 
-  const marks = [markAttribute(box, 'data-editor', () => name), markStyle(box, { outline: `2px solid ${color}` })]
+  const marks = [markAttribute(box, 'data-editor', () => name), markStyle(box, 'outline', `2px solid ${color}`)]
   const remove = (): void => {
     tags.delete(box)
     cancelAnimationFrame(frame)
