@@ -30,6 +30,8 @@ export interface LockObservation extends Liveness {
 
 type Mine = Certainty<LockObservation['mine']>
 
+const none: Mine = { state: 'none', deadline: null }
+
 interface Records extends Liveness {
   readonly holders: readonly LockRecord[]
   readonly waiters: readonly LockRecord[]
@@ -47,7 +49,11 @@ export function observeLock(scope: Scope, name: string): Loadable<LockObservatio
       withLiveness(observationOf(now.records, mine), scope, now.records.isLive),
     )
     const show = () => value.set(shown({ records, state: mine().state }))
-    const look = () => ({ ...mine(), ...(!value.isWatched && { deadline: null }) })
+    // This runs at each message of the worker, and a form observes thousands of free locks.
+    const look = () =>
+      records.holders.length + records.waiters.length === 0
+        ? none
+        : { ...mine(), ...(!value.isWatched && { deadline: null }) }
     const state = watchState(connection, look, show)
     const stopWatch = connection.watch({ type: 'lock', name, live: true }, (watched) => {
       if (watched.type !== 'lock') return
