@@ -18,7 +18,7 @@ export const readmeConfig = (): string => blockOf('README.md', "from 'comity/vit
 
 /** The first lines of `main.ts`. A last line hands their room to the test. */
 export const readmeLines = (): string =>
-  `${blockOf('README.md', "openRoom('notes', { askName: true })").text}Object.assign(window, { readmeRoom: room })\n`
+  `${blockOf('README.md', "openRoom('reports', { askName: true })").text}Object.assign(window, { readmeRoom: room })\n`
 
 /** Writes the files of an app that has no packages yet. `more` follows README's lines in `main`. */
 export function writeApp(app: Project, main = 'src/main.ts', more = ''): void {
