@@ -7,6 +7,7 @@ import { mailboxMutants } from './mailbox-mutants.js'
 import { mailboxServerMutants } from './mailbox-server-mutants.js'
 import { mutants } from './mutants.js'
 import { officeMutants } from './office-mutants.js'
+import { previewMutants } from './preview-mutants.js'
 import { reducerMutants } from './reducer-mutants.js'
 import { type RoomMutant, roomMutants } from './room-mutants.js'
 import { ruleMutants } from './rule-mutants.js'
@@ -25,5 +26,6 @@ export const lists: Readonly<Record<string, readonly RoomMutant[]>> = {
   office: officeMutants,
   copy: copyMutants,
   mailbox: mailboxMutants,
+  preview: previewMutants,
   rule: ruleMutants,
 }

@@ -69,7 +69,8 @@ export interface WatchOptions {
    * Where to continue: the `position` of a change, or a revision that was seen completely, such as
    * that of `entries()` or `set()`, or of a change marked `last` outside a resync. With 0, begins
    * with the whole present state. Default: begins with the changes after this call, by this peer's
-   * copy.
+   * copy. While a page that returns is still joining, 0 gives the state of its mailbox's copy, and
+   * a second resync follows when the room is ready. Once views show that copy, so does the default.
    */
   from?: number | WatchPosition
   /** When it aborts, the iterator throws its reason. */

@@ -29,6 +29,7 @@ const messageBytes = 1024 * 1024
 
 interface Watch {
   readonly prefix: string
+  readonly isFromStart: boolean
   /** The page has all changes up to this revision, and `place` changes of the entry after it. */
   revision: number
   place: number
@@ -47,6 +48,8 @@ interface Watch {
   hasBegun: boolean
   /** Keys that were deleted in the entries that a snapshot has replaced. */
   readonly gone: Set<string>
+  /** The store that `showSaved` has sent last. */
+  saved?: MachineState['store']
 }
 
 export class StoreWatches {
@@ -72,12 +75,16 @@ export class StoreWatches {
   }
 
   watch(id: WatchId, { prefix, from }: { readonly prefix: string; readonly from: WatchPosition | null }): void {
-    const { appliedIndex } = this.#context.machine
-    const { revision, place } = from ?? { revision: appliedIndex, place: 0 }
-    const isFromStart = from?.revision === 0
+    const { machine, preview } = this.#context
+    const { appliedIndex } = machine
+    // R2: the changes after this peer's own state would be older than what its views show.
+    const start = from ?? (preview && { revision: 0, place: 0 })
+    const { revision, place } = start ?? { revision: appliedIndex, place: 0 }
+    const isFromStart = start?.revision === 0
     const isPositionCertain = !isFromStart && revision <= appliedIndex
     const watch: Watch = {
       prefix,
+      isFromStart,
       revision,
       place,
       isReady: true,
@@ -140,10 +147,12 @@ export class StoreWatches {
     }
   }
 
-  /** Begins each watch from 0 with a saved state (N3). Its next message is a resync to the room's. */
+  /** Gives each watch from 0 a saved state (N3, R2). Its next message is a resync to the room's. */
   showSaved(saved: MachineState): void {
     for (const [id, watch] of this.#watches) {
-      if (watch.hasBegun || !watch.isOutdated) continue
+      if (!watch.isFromStart || !watch.isReady || watch.saved === saved.store) continue
+      watch.saved = saved.store
+      for (const key of watch.hasBegun ? this.#items.keys() : []) if (isKeyUnder(watch.prefix, key)) watch.gone.add(key)
       const value = this.#presentEntries(watch, saved)
       for (const { key } of value.changes) watch.gone.add(key)
       watch.isOutdated = watch.hasBegun = true
