@@ -46,6 +46,7 @@ const coreNames = [
   'download',
   'cold-start',
   'first-visit',
+  'return',
   'reload',
   'mailbox',
   'mailbox-cost',
@@ -66,10 +67,15 @@ export type CoreName = (typeof coreNames)[number]
 
 const visitCases = ['10kb', '100kb', '1mb', 'plain', 'sending'] as const
 const changeCases = ['paper', 'tasks', 'wiki', 'album', 'hocuspocus', 'photos', 'records', 'people', 'clock'] as const
-const caseNames = [...visitCases, ...changeCases] as const
+const returnCases = ['2kb', '2mb'] as const
+const caseNames = [...visitCases, ...changeCases, ...returnCases] as const
 export type CaseName = (typeof caseNames)[number]
 /** A part runs all its cases unless some are named. A case selects its part. */
-const casesOf: Partial<Record<CoreName, readonly CaseName[]>> = { mailbox: visitCases, 'mailbox-changes': changeCases }
+const casesOf: Partial<Record<CoreName, readonly CaseName[]>> = {
+  mailbox: visitCases,
+  'mailbox-changes': changeCases,
+  return: returnCases,
+}
 
 const names = [...coreNames, ...placeNames, ...sectionNames, ...caseNames] as const
 

@@ -48,6 +48,7 @@ import { benchReload } from './reload.js'
 import { benchReplica } from './replica.js'
 import { isMet, printMachine, printPart } from './report.js'
 import type { Machine, Part } from './result.js'
+import { benchReturn } from './return.js'
 import { benchReturning } from './returning.js'
 import { BenchRoom } from './room.js'
 import { benchRoomCost } from './room-cost.js'
@@ -83,6 +84,7 @@ async function main(args: BenchArguments): Promise<void> {
       'download',
       'cold-start',
       'first-visit',
+      'return',
       'traffic',
       'reload',
       'mailbox',
@@ -129,6 +131,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('download')) add(await benchDownload(folder))
     if (args.cores.includes('cold-start')) add(await benchColdStart(folder, args.rounds))
     if (args.cores.includes('first-visit')) add(await benchFirstVisit(folder, args.rounds))
+    if (args.cores.includes('return')) add(await benchReturn(folder, args))
     if (args.cores.includes('reload')) add(await benchReload(folder, args.rounds))
     if (args.cores.includes('mailbox')) add(await benchMailbox(folder, args))
     if (args.cores.includes('mailbox-changes')) add(await benchMailboxChanges(folder, args.cases))

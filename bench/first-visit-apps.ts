@@ -1,4 +1,4 @@
-/** Builds the apps of `first-visit.ts` as a user does: by Vite's command, from the package. */
+/** Builds the apps of `first-visit.ts` and `return.ts` as a user does: by Vite's command, from the package. */
 import { execFile } from 'node:child_process'
 import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,12 +10,18 @@ import { buildPackage } from './apps.js'
 
 const page = '<!doctype html><meta charset="utf-8"><link rel="icon" href="data:,"><script type="module" src="main.ts">'
 
-/** Builds `apps/NAME.ts`. Resolves with the build's folder. */
-export function buildSmallApp(project: string, name: string, hocuspocus?: string): Promise<string> {
+/** Builds `apps/NAME.ts`, which imports the `others` of that folder. Resolves with the build's folder. */
+export function buildSmallApp(
+  project: string,
+  name: string,
+  hocuspocus?: string,
+  others: string[] = [],
+): Promise<string> {
   mkdirSync(join(project, 'node_modules'), { recursive: true })
   if (hocuspocus)
     symlinkSync(join(hocuspocus, 'node_modules/@hocuspocus'), join(project, 'node_modules/@hocuspocus'), 'junction')
   copyFileSync(join(root, `bench/apps/${name}.ts`), join(project, 'main.ts'))
+  for (const other of others) copyFileSync(join(root, `bench/apps/${other}.ts`), join(project, `${other}.ts`))
   writeFileSync(join(project, 'index.html'), `${page}</script>`)
   writeFileSync(join(project, 'vite.config.ts'), "export default { resolve: { dedupe: ['yjs'] } }")
   return build(project)

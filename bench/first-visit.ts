@@ -54,7 +54,7 @@ interface Arrival {
   readonly bytes: number
 }
 
-type Closers = (() => unknown)[]
+export type Closers = (() => unknown)[]
 
 /** Each setup has `rounds` visits, and they take turns. `folder` takes the apps and the servers' data. */
 export async function benchFirstVisit(folder: string, rounds: number): Promise<Part> {
@@ -119,7 +119,12 @@ async function buildSetups(data: () => string, packages: string, server: string)
 }
 
 /** Serves a build as `comity serve` does. Resolves with its address when the host has made its brotli. */
-async function publish(setup: Setup, certificate: Certificate, directory: string, closers: Closers): Promise<string> {
+export async function publish(
+  setup: Omit<Setup, 'label'>,
+  certificate: Certificate,
+  directory: string,
+  closers: Closers,
+): Promise<string> {
   const serve = await serveFiles(setup.dist)
   const server = createServer((request, response) => {
     if (setup.isGzip) request.headers['accept-encoding'] = 'gzip'
