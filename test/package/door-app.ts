@@ -46,7 +46,7 @@ title.oninput = () => room.store.set('Title', title.value).catch(() => {})
 let edit
 text.oninput = () => {
   const { value } = text
-  edit ??= editKey(room.store, 'Text', { resume: true })
+  edit ??= editKey(room.store, 'Text')
   edit.update(() => value)
 }
 const seats = replicate(room, 'seats', { initial: [], reduce: (seats, _sit, { user }) => [...new Set([...seats, user])] })

@@ -26,14 +26,6 @@ async function follow(a: Page, b: Page, first: string, second: string | RegExp, 
   await shows(b, second)
 }
 
-async function typeInTurns(a: Page, b: Page): Promise<void> {
-  await field(a).fill('Monday')
-  await b.goto(Object.assign(new URL(a.url()), { search: 'invited' }).href)
-  await expect(field(b)).toHaveValue('Monday')
-  await field(b).fill('Friday')
-  await expect(field(a)).toHaveValue('Friday')
-}
-
 const stories: Record<string, Story> = {
   async locks(a, b) {
     await press(a, 'Present')
@@ -175,7 +167,12 @@ const stories: Record<string, Story> = {
     await Promise.all([press(a, 'Score'), press(b, 'Score')])
     for (const page of [a, b]) await shows(page, 'Score: 2')
   },
-  variables: typeInTurns,
+  async variables(a, b) {
+    await press(a, 'Theme: light')
+    await follow(a, b, 'Theme: dark', 'Theme: dark')
+    await press(b, 'Theme: dark')
+    await shows(a, 'Theme: light')
+  },
   async yjs(a, b) {
     await field(a).fill('Monday')
     await follow(a, b, 'Monday', 'Monday', 'Ben')

@@ -1,3 +1,4 @@
+import { generateKeyBetween } from 'fractional-indexing'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { RoomLeftError, type Variable } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
@@ -37,24 +38,34 @@ function field(failures = 0) {
   }
 }
 
-it('a title follows its field, through a failed update, a reload and a leave', async () => {
-  const { story, a, b } = await threeTabs('title')
-  const block = blockOf(manual, "'Untitled'")
-  const [mine, theirs, again] = [field(), field(1), field()]
-  const pageWith = (input: object) => ({ document: { createElement: () => input, body: { replaceChildren() {} } } })
-  await story.run(a, block, pageWith(mine))
-  await story.run(b, block, pageWith(theirs))
-  await story.until(() => mine.value === 'Untitled' && reported.length > 0)
-  await story.settle(mine.type(' 1'))
-  await story.until(() => theirs.value === 'Untitled 1')
+it('a theme follows its button, through a failed update, a reload and a leave', async () => {
+  const { story, a, b } = await threeTabs('theme')
+  const open = async (tab: SimTab, failures = 0) => {
+    const fail = failing(failures)
+    const button = {
+      text: '',
+      set textContent(text: string) {
+        if (text !== 'Loading') fail()
+        this.text = text
+      },
+      onclick: async () => {},
+    }
+    const document = { createElement: () => button, body: { replaceChildren() {} } }
+    await story.run(tab, blockOf(manual, 'Theme:'), { document })
+    return button
+  }
+  const [mine, theirs] = [await open(a), await open(b, 1)]
+  await story.until(() => mine.text === 'Theme: light' && reported.length > 0)
+  await story.settle(mine.onclick())
+  await story.until(() => theirs.text === 'Theme: dark')
   await story.reload(a)
-  await story.run(a, block, pageWith(again))
-  await story.until(() => again.value !== '')
+  const again = await open(a)
+  await story.until(() => again.text === 'Theme: dark')
   await story.leave(b)
-  await story.settle(again.type('2'))
+  await story.settle(again.onclick())
   await story.pass(1_000)
-  expect([again.value, theirs.value, reported.splice(0)]).toEqual(['Untitled 12', 'Untitled 1', [failure]])
-  await expect(theirs.type('!')).rejects.toThrow(RoomLeftError)
+  expect([again.text, theirs.text, reported.splice(0)]).toEqual(['Theme: light', 'Theme: dark', [failure]])
+  await expect(theirs.onclick()).rejects.toThrow(RoomLeftError)
 })
 
 it('a page without a majority has its saved title after a reload', async () => {
@@ -206,7 +217,7 @@ describe('the to-do list', () => {
         todos = now
       }
       const result = '{ add, edit, remove, undo, move, emptyBin }'
-      const names = await story.run<Names>(tab, blockOf(manual, "'todo/'"), { show }, result)
+      const names = await story.run<Names>(tab, blockOf(manual, "'todo/'"), { show, generateKeyBetween }, result)
       const texts = () => todos.map(({ text, isDone }) => text + (isDone ? '!' : '')).join(' ')
       return { ...names, ids: () => todos.map(({ id }) => id), texts }
     }
@@ -220,7 +231,7 @@ describe('the to-do list', () => {
       await story.until(() => ann.texts() === other.texts(), 60_000)
       return ann.texts()
     }
-    return { story, a, b, ann, ben, open, all, meet, ids: ann.ids() }
+    return { story, a, b, others: [a, c], ann, ben, open, all, meet, ids: ann.ids() }
   }
 
   it('keeps an edit and a move through a deletion and its undo in the other browser', async () => {
@@ -246,6 +257,17 @@ describe('the to-do list', () => {
     await all(ann.emptyBin())
     const names = (tab: SimTab) => [...tab.page.room.variables('todo/').current.keys()].join()
     await story.until(() => names(a) === ids[1] && names(b) === ids[1])
+  })
+
+  it("a move between two items that were added apart leaves a colleague's offline move", async () => {
+    const { story, b, others, ann, ben, all, meet, ids } = await apart('no renumbering')
+    await all(ann.add('x'), ben.add('y'))
+    await meet()
+    story.cutOff(b, others)
+    await all(ben.move(ids[2], 0))
+    await story.pass(1_000)
+    await all(ann.move(ids[0], 3))
+    expect(await meet()).toMatch(/^c b (x a y|y a x)$/)
   })
 
   it('moves an item between two that were added apart, and again and again into one gap', async () => {

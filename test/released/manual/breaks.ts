@@ -70,4 +70,6 @@ export const breaks: readonly DeliberateBreak[] = [
       'test/recipes/barriers.test.ts: [S10] in machine version 3, a party that catches up by a snapshot hears {"phase":40,"late":true}',
     ],
   },
+  { upgrade: "After the page's own `delete` of a key, begin a new `editKey`. The deletion has finished the open one." },
+  { upgrade: 'Delete code that saves the `draft` of an `editKey` elsewhere. It is an entry of `room.unmerged`.' },
 ]
