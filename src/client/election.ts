@@ -7,7 +7,7 @@ import { decodeValue, type Storable, type Value } from '../shared/value.js'
 import { whenAborted } from './aborted.js'
 import { checkDuration, checkFinite, checkMembers, checkText, encodeAttributes } from './arguments.js'
 import { LeadershipLostError } from './errors.js'
-import { Hold, type HoldEvents, type HoldState, holdOf } from './holds/hold.js'
+import { Hold, type HoldEvents, type HoldState, holdOf, usualLease } from './holds/hold.js'
 import { checkFunction, checkOnError, repeat, unlessAborted } from './holds/loop.js'
 import { observePart } from './holds/observe.js'
 import type { Loss } from './holds/request.js'
@@ -40,7 +40,7 @@ export interface StandOptions<A = Value> {
   attributes?: A | undefined
   /**
    * How long this page leads while it is silent or blocked, ms. From three heartbeats to
-   * `timing.reelection` of the room, which is 15,000. Default: `timing.lease`, 10,000.
+   * `timing.reelection` of the room, which is 15,000. Default: as for a lock.
    */
   lease?: number
   /** Withdraws the candidate while it waits. */
@@ -179,11 +179,15 @@ export class RoomElection implements Election {
     const { name } = this
     const given = optionsOf(options, 'a candidate', `score, attributes, lease, ${waitOptions}`)
     const { score = 0 } = given
-    const { heartbeat, lease: usual, reelection } = this.#scope.defaults.timing()
+    const { heartbeat, reelection } = this.#scope.defaults.timing()
     const lease = checkDuration(given['lease'], 'options.lease', 3 * heartbeat, reelection)
     const command = {
       type: 'election.stand',
-      ...{ name, stability: this.#stability, lease: Math.floor(lease ?? Math.min(usual, reelection)) },
+      ...{
+        name,
+        stability: this.#stability,
+        lease: Math.floor(lease ?? Math.min(usualLease(this.#scope), reelection)),
+      },
       score: checkFinite(score, 'options.score'),
       attributes: encodeAttributes(given['attributes']),
     } as const
@@ -266,7 +270,7 @@ class HeldLeadership extends Hold<LeadershipLostError> implements Leadership {
       const check = () => {
         if (signal?.aborted) this.recall()
         const { state } = this
-        // A page that is cut off never hears that another one leads.
+        // The callback watches only `signal`, so it gets no time in which another page may lead.
         if (state === 'unsure') this.recall('expired')
         if (state !== 'held') resolve(state === 'released')
       }

@@ -16,7 +16,7 @@ import {
   StorageError,
   TaskLostError,
 } from './errors.js'
-import { Hold, type HoldEvents, type HoldSource, type HoldState, holdOf } from './holds/hold.js'
+import { Hold, type HoldEvents, type HoldSource, type HoldState, holdOf, usualLease } from './holds/hold.js'
 import { checkFunction, checkOnError, repeat, unlessAborted, whileInRoom } from './holds/loop.js'
 import { observePart } from './holds/observe.js'
 import type { Loss } from './holds/request.js'
@@ -33,7 +33,7 @@ import { boundWait, type WaitBounds, type WhenNoQuorum } from './wait.js'
 export interface TakeOptions {
   /**
    * How long this page keeps the task while it is silent or blocked, ms. From three heartbeats to a
-   * day. It does not limit the work of a page that runs. Default: `timing.lease`, 10,000.
+   * day. It does not limit the work of a page that runs. Default: as for a lock.
    */
   lease?: number
   /**
@@ -197,7 +197,7 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
 
   async take(options?: TakeOptions): Promise<HeldTask<T>> {
     const given = optionsOf(options, 'a queue', `lease, tries, delay, ${waitOptions}`)
-    const { heartbeat, lease: usual } = this.#scope.defaults.timing()
+    const [{ heartbeat }, usual] = [this.#scope.defaults.timing(), usualLease(this.#scope)]
     const lease = Math.floor(checkDuration(given['lease'], 'options.lease', 3 * heartbeat, durationMax) ?? usual)
     const bounds = this.#scope.boundsOf(given)
     const { tries = triesMax } = given

@@ -33,9 +33,14 @@ export class TestClock implements Clock {
     return this.#timers.size
   }
 
-  pass(ms: number, wallMs = ms): void {
+  /** Time passes in a page that is blocked, so no timer fires. */
+  block(ms: number, wallMs = ms): void {
     this.monotonic += ms
     this.wall += wallMs
+  }
+
+  pass(ms: number, wallMs = ms): void {
+    this.block(ms, wallMs)
     for (const [timer, { at, run }] of [...this.#timers]) {
       if (at > this.monotonic) continue
       this.#timers.delete(timer)

@@ -420,7 +420,7 @@ describe('holding', () => {
     await eventually(() => expect(late?.state).toBe('released'))
   })
 
-  it('useHold shows a failure, and a hold that is unsure', async () => {
+  it('useHold shows a failure, and holds that are unsure or lost', async () => {
     const [own] = await rooms()
     const fail = () => {
       throw new Error('no')
@@ -428,9 +428,13 @@ describe('holding', () => {
     await render(h(Probe, { use: () => String(useHold(fail, []).error) })).until('Error: no')
     const seats = own.semaphore('seats', { permits: 1 })
     const view = render(h(Probe, { use: () => useHold((signal) => seats.acquire(1, { signal }), []).state }))
+    const round = own.barrier('round', { parties: 2 })
+    const party = render(h(Probe, { use: () => useHold((signal) => round.join({ signal }), []).state }))
     await view.until('held')
+    await party.until('held')
     network.partition(['own'])
     await network.advance(own.settings.timing.lease)
-    await view.until('unsure')
+    await view.until('lost')
+    await party.until('unsure')
   })
 })

@@ -22,6 +22,8 @@ export const tokenLengthMax = 8 * 1024
 export const messageLengthMax = 1024
 /** The longest list of peers that a client accepts. The server's own limit is lower by default. */
 export const peersListMax = 1024
+/** Most peers in `cut` of the message `entered`. */
+export const cutPeersMax = 32
 
 /**
  * A server without the state of an earlier run registers no new id for this long, ms (N1). Members
@@ -153,6 +155,8 @@ const serverMessageSchema = s.variant('type', {
     kept: s.optional(s.boolean),
     /** Set after an outage: for this long `peers` may lack a page that has yet to dial again, ms (X2). */
     unsureMs: s.optional(s.number(0, waitMsMax)),
+    /** The peers whose sockets have lately ended without a goodbye. Their pages may still hold locks (X9). */
+    cut: s.optional(s.list(s.object({ peerId: idSchema, agoMs: s.number(0, Number.MAX_SAFE_INTEGER) }), cutPeersMax)),
   },
   /** This server keeps rooms, and at present not this one. `message` is a sentence that says why. */
   unkept: { message: s.text(messageLengthMax) },
@@ -179,7 +183,8 @@ const serverMessageSchema = s.variant('type', {
   },
   /** Sent again for a known peer that has come back on a new connection. */
   'peer-entered': peerFields,
-  'peer-left': { peerId: idSchema },
+  /** `isCut`: as in `cut` of `entered`. */
+  'peer-left': { peerId: idSchema, isCut: s.optional(s.boolean) },
   signal: { from: idSchema, data: dataSchema },
   pong: {},
   /** This client's packets exceed a quota of `max` bytes a second, and are passed on at that rate. */

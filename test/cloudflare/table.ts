@@ -63,8 +63,8 @@ function itSignals(start: Start, bench: Bench): void {
     await ben.close()
     expect(await ada.take('peer-left')).toMatchObject({ peerId: 'ben' })
     cy.socket.terminate()
-    expect(await ada.take('peer-left')).toMatchObject({ peerId: 'cy' })
-    await bench.entered(url, 'room', 'ada')
+    expect(await ada.take('peer-left')).toMatchObject({ peerId: 'cy', isCut: true })
+    expect((await bench.entered(url, 'room', 'ada')).answer.cut).toMatchObject([{ peerId: 'cy' }])
     await expectRefusal(ada, 'replaced')
   })
 

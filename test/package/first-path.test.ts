@@ -21,7 +21,7 @@ const expect = patient.configure({ timeout: 40_000 })
 
 /** The round trip of Ben's line, ms: a poor mobile network, on which a key loads well after `openRoom` has resolved. */
 const roundTrip = 600
-/** How long a phone stays locked, ms: longer than the lease of 10 s, so that its locks are lost. */
+/** How long a phone stays locked, ms: longer than the lease of 15 s, so that its locks are lost. */
 const stoppedFor = 16_000
 const stun = 'stun:127.0.0.1:3478'
 
@@ -127,6 +127,16 @@ const stories: Record<string, () => Promise<void>> = {
     await isSaved(ben)
     await stop(ann, () => sees(ben, 'Only you have the pen'))
     await sees(ann, 'You have lost it')
+
+    // S20: Ben is alone when his line dies, so no member can tell him that the pen passes on.
+    const hers = ann.page.url()
+    await ann.page.goto('about:blank')
+    await isSaved(ben)
+    await ben.loseNetwork()
+    await ann.page.goto(hers)
+    await sees(ann, 'Only you have the pen')
+    expect(await ben.page.locator('body').textContent()).toContain('You have lost it')
+    ben.mend()
   },
   async team() {
     const { ann, ben, link } = await begin('team')

@@ -107,14 +107,16 @@ describe('a lease', () => {
   it('[C3] is given in full by a leader that thaws after 20 s', async () => {
     // In two browsers, because another tab of its own browser would carry on the leader's log (L4).
     const story = new Story('frozen leader', { ...withLease(lease), registrar: true })
-    const { leader, lock } = await twoTabs(story, 1, 1)
+    const { leader, holder, lock } = await twoTabs(story, 1, 1)
+    // A lock ends in its page with its lease (S20), while a place at a barrier waits for the room's word.
+    const party = await story.settle(holder.page.room.barrier('round', { parties: 2 }).join())
     leader.freeze(20_000)
     await story.pass(19_000)
-    expect(lock.state).toBe('unsure')
+    expect([lock.state, party.state]).toEqual(['lost', 'unsure'])
     await story.pass(3_000)
-    expect(lock.state).toBe('held')
+    expect(party.state).toBe('held')
     await story.pass(10_000)
-    expect(lock.state).toBe('held')
+    expect(party.state).toBe('held')
   })
 
   it('[C3] is given in full also to peers that had been silent for a while, since their broken links have to be opened again', async () => {

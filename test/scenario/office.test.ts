@@ -19,7 +19,7 @@ describe("[M9] with voters: 'keepers'", () => {
     ['deploy', 11_000],
     ['crash', 13_000],
     ['crash', 22_000],
-  ] as const)('a holder that dials late has its lock again after a %s and %i ms', async (how, late) => {
+  ] as const)('the write of a holder that dials late counts after a %s and %i ms', async (how, late) => {
     const office = new Office(`holder ${how}`)
     const [ann, bob] = await office.gather(2)
     const lock = await office.acquire(ann, 'summary')
@@ -27,14 +27,15 @@ describe("[M9] with voters: 'keepers'", () => {
     await office.stopServer(how)
     const saved = office.watch(ann.page.room.store.set('summary', 'text', { fence: lock }))
     await office.pass(2 * lease)
-    expect([lock.state, saved.at, office.sim.leader]).toEqual(['unsure', null, null])
+    expect([lock.state, saved.at, office.sim.leader]).toEqual(['lost', null, null])
     office.cutOff(ann, [office.keeper, bob])
     office.startServer()
     await office.pass(late)
     expect(bob.page.room.members.current).toHaveLength(3)
+    expect(waiter.at).toBeNull()
     office.heal()
-    await office.until(() => saved.at !== null && lock.state !== 'unsure')
-    expect([lock.state, saved.error, waiter.at]).toEqual(['held', undefined, null])
+    await office.until(() => saved.at !== null && waiter.at !== null)
+    expect(saved.error).toBeUndefined()
   })
 
   it("a room that a running keeper opens again frees a sleeper's lock after one lease", async () => {

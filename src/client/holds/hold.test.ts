@@ -40,12 +40,12 @@ beforeEach(async () => {
 })
 
 describe('statechange', () => {
-  it('comes when the deadline passes, and when an echo makes the hold certain again', () => {
+  it('comes after a pause that is longer than the lease, and when an echo makes the hold certain again', () => {
     listen(lock, 'lock ')
     listen(permit, 'permit ')
     clock.pass(lock.deadline - clock.monotonic - 10)
     expect(told).toEqual([])
-    clock.pass(20)
+    clock.pass(3_000)
     expect(told).toEqual(['lock unsure', 'permit unsure'])
     hear()
     expect(told).toEqual(['lock unsure', 'permit unsure', 'lock held', 'permit held'])
@@ -96,12 +96,49 @@ describe('statechange', () => {
     expect(clock.timers).toBe(0)
   })
 
-  it('needs no timer while there are no listeners', () => {
-    expect(clock.timers).toBe(0)
+  it('needs a timer only while there are listeners', () => {
+    const forLeases = clock.timers
     listen(lock)
     hear()
     hear()
-    expect(clock.timers).toBe(1)
+    expect(clock.timers).toBe(forLeases + 1)
+  })
+})
+
+describe('[S20] a lease that ends unconfirmed', () => {
+  const run = (ms: number): void => {
+    for (let i = 0; i < ms; i += 100) clock.pass(100)
+  }
+
+  it('loses the hold at its deadline, and gives it back', async () => {
+    listen(lock)
+    clock.pass(lock.deadline - clock.monotonic - 1)
+    expect(lock.signal.aborted).toBe(false)
+    clock.pass(1)
+    expect([told, lock.signal.reason.reason, permit.signal.reason.reason]).toEqual([['lost'], 'expired', 'expired'])
+    await quiet()
+    expect([port.asked, clock.timers]).toMatchObject([
+      [{ call: { type: 'release' } }, { call: { type: 'release' } }],
+      0,
+    ])
+  })
+
+  it.each([
+    ['a sleep', 60_000, 60_000],
+    ['a sleep that stops performance.now', 0, 60_000],
+    ['a step of the wall clock', 0, 1_200],
+  ])('leaves 5 s of running time after %s', (_, ms, wallMs) => {
+    clock.pass(ms, wallMs)
+    port.tell({ type: 'ask' })
+    run(4_000)
+    expect(lock.state).toBe('unsure')
+    run(1_000)
+    expect(lock.state).toBe('lost')
+  })
+
+  it('ends also in a page that pauses again and again', () => {
+    for (let i = 0; i < 6; i++) clock.pass(60_000)
+    expect(lock.state).toBe('lost')
   })
 })
 
@@ -122,14 +159,15 @@ describe('lock observation', () => {
     const subscription = observed.subscribe(({ mine }) => told.push(mine))
     await quiet()
     show(1)
-    clock.pass(lease)
+    clock.pass(3_000)
     hear()
     expect(told).toEqual(['held', 'unsure', 'held'])
     subscription.dispose()
     // The watch outlasts its subscriber by this long.
     clock.pass(5_000)
     hear()
-    expect(clock.timers).toBe(0)
+    // The leases of the lock and the permit.
+    expect(clock.timers).toBe(2)
   })
 
   it('shows `none` once the lock is released', () => {

@@ -185,7 +185,7 @@ describe('[S7] a lock that ends at a fixed time of the room', () => {
     const { lock } = await acquire({ lease: 1_000, maxHold: 5_000 }, { endsAt: cluster() + 5_000 })
     expect(lock.deadline).toBe(clock.monotonic + 960)
     clock.pass(960)
-    expect(lock.state).toBe('unsure')
+    expect(lock.state).toBe('lost')
   })
 
   it('is held for most of a short maxHold, though its lease is long', async () => {
@@ -360,7 +360,7 @@ describe('upgrade and downgrade', () => {
     const { lock } = await acquire({ mode: 'shared', lease: 1_000 })
     const upgrading = outcome(lock.upgrade())
     await quiet()
-    clock.pass(1_000)
+    clock.block(1_000)
     await port.settle('lock.upgrade', { type: 'lock.upgraded', token: 9, since: 2 }, false)
     expect([upgrading.value, lock.state]).toEqual(['pending', 'unsure'])
     hear()
@@ -438,7 +438,8 @@ describe('upgrade and downgrade', () => {
       // The room had granted the upgrade, so the shared lock has the new token (T2).
       await port.settle('lock.upgrade', { type: 'lock.upgraded', token: 9, since: 2 }, false)
       await port.settle('lock.downgrade', { type: 'lock.downgraded', token: 9 }, false)
-      expect([lock.mode, lock.token, lock.state, clock.timers]).toEqual(['shared', 9, 'held', 0])
+      // The one timer is that of the lease.
+      expect([lock.mode, lock.token, lock.state, clock.timers]).toEqual(['shared', 9, 'held', 1])
       const again = outcome(lock.upgrade())
       await quiet()
       await port.settle('lock.upgrade', { type: 'lock.upgraded', token: 11, since: 3 }, false)

@@ -40,15 +40,18 @@ export interface Lock extends HoldEvents, AsyncDisposable {
    * line after a freeze. Each change is a `statechange` event.
    *
    * - `held`: no other page can have the lock, except in a group that works apart (see the option `partition`).
-   * - `unsure`: the lease may have ended without word from the room.
-   * - `lost`: the room has taken the lock away.
+   * - `unsure`: the page is cut off or has stood still, and waits for the room's word.
+   * - `lost`: the room has taken the lock away, or its lease has ended without that word.
    * - `released`: this page gave it back.
    */
   readonly state: HoldState
   /**
    * Aborts with a `LockLostError` when the lock is lost, up to one task later than `state`. Also
-   * aborts at `room.leave()`, with the reason `left`, but not after its own release. An offline holder
-   * hears of no loss: its `state` is `unsure`.
+   * aborts at `room.leave()`, with the reason `left`, but not after its own release.
+   *
+   * A holder that is cut off loses the lock with its lease, before the room gives it to another page. A page that has
+   * stood still, as in a sleep, first gets 5 s to reach the room, and its `state` is `unsure` meanwhile. If `steal`
+   * or `maxHold` ends the lock earlier, a holder that is cut off also hears of that only when its lease is over.
    */
   readonly signal: AbortSignal
   /**

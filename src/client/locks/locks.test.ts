@@ -160,13 +160,13 @@ describe('a request that is queued again after a restart of the host', () => {
 })
 
 describe('[S4] state', () => {
-  it('is `held` while the lease certainly runs, then `unsure`, and `held` again with the next echo', async () => {
+  it('is `held` while the lease certainly runs, then `unsure` in a blocked page, and `held` again with the next echo', async () => {
     const { lock } = await acquire('a', { lease: 1_000 })
     const from = clock.monotonic
     expect([lock.state, lock.deadline]).toEqual(['held', from + 960])
     clock.pass(959)
     expect(lock.state).toBe('held')
-    clock.pass(1)
+    clock.block(1)
     expect(lock.state).toBe('unsure')
     expect(() => lock.assertHeld()).toThrow(expect.objectContaining({ code: 'lock-lost', reason: 'expired' }))
     expect(lock.signal.aborted).toBe(false)
@@ -349,7 +349,8 @@ describe('[S9] a wait that ends early', () => {
     controller.abort('too late')
     clock.pass(500)
     await quiet()
-    expect([lock.state, clock.timers, port.asked]).toEqual(['held', 0, []])
+    // The one timer is that of the lease.
+    expect([lock.state, clock.timers, port.asked]).toEqual(['held', 1, []])
   })
 
   it('leaving the room releases what is held', async () => {
@@ -578,7 +579,7 @@ describe('observe', () => {
     await quiet()
     expect(observed.current.mine).toBe('held')
     // The lease of this lock is much shorter than that of the room.
-    clock.pass(1_000)
+    clock.block(1_000)
     expect(observed.current.mine).toBe('unsure')
     hear()
     expect(observed.current.mine).toBe('held')

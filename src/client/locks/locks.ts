@@ -4,6 +4,7 @@
  */
 
 import type { Storable, Value } from '../../shared/value.js'
+import { usualLease } from '../holds/hold.js'
 import { stolenError } from '../holds/request.js'
 import type { Loadable } from '../observable.js'
 import type { Scope } from '../scope.js'
@@ -239,7 +240,8 @@ export class RoomLocks implements LockManager {
 
   #ask(names: readonly string[], options: LockOptions, listener: LocksListener): LockRequest {
     const { defaults, connection } = this.#scope
-    const command = commandOf(names, options, defaults.timing())
+    const { heartbeat, lease } = defaults.timing()
+    const command = commandOf(names, options, { heartbeat, lease: this.#isDrafted ? lease : usualLease(this.#scope) })
     if (this.#isDrafted) connection.calls.drafted.add(command)
     const { whenNoQuorum = defaults.whenNoQuorum } = options
     return new LockRequest(this.#scope, command, { ...options, whenNoQuorum }, listener)

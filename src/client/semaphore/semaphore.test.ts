@@ -158,7 +158,8 @@ describe('a wait', () => {
     expect(acquiring.value).toBeInstanceOf(PermitTimeoutError)
     expect(acquiring.value).toMatchObject({ code: 'lock-timeout', retryable: true })
     await refuse()
-    await acquire(1, { timeout: 300 })
+    const { permit } = await acquire(1, { timeout: 300 })
+    void permit.release()
     expect(clock.timers).toBe(0)
   })
 
@@ -235,7 +236,7 @@ describe('a permit', () => {
     const { permit } = await acquire(1, { lease: 1_000 })
     clock.pass(959)
     expect(permit.state).toBe('held')
-    clock.pass(1)
+    clock.block(1)
     expect(permit.state).toBe('unsure')
     hear()
     expect(permit.state).toBe('held')

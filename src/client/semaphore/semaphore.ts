@@ -10,7 +10,7 @@ import {
   checkWhenNoQuorum,
 } from '../arguments.js'
 import { ComityError, PermitTimeoutError } from '../errors.js'
-import { holdOf } from '../holds/hold.js'
+import { holdOf, usualLease } from '../holds/hold.js'
 import { optionsOf, waitOptions } from '../ignored-options.js'
 import type { Scope } from '../scope.js'
 import { HeldPermit, type Permit } from './permit.js'
@@ -37,7 +37,7 @@ export interface AcquireOptions {
   timeout?: number
   /**
    * How long the permits stay with a page that is silent or blocked, ms. At least three heartbeats.
-   * Default: `timing.lease` of the room.
+   * Default: as for a lock.
    */
   lease?: number
   /**
@@ -151,7 +151,7 @@ export class RoomSemaphore implements Semaphore {
     const whenNoQuorum = checkWhenNoQuorum(given['whenNoQuorum']) ?? defaults.whenNoQuorum
     const signal = checkSignal(given['signal'], 'options.signal')
     const timeout = checkTimeout(given['timeout'])
-    const { heartbeat, lease: usual } = defaults.timing()
+    const [{ heartbeat }, usual] = [defaults.timing(), usualLease(this.#scope)]
     const lease = checkDuration(given['lease'], 'options.lease', 3 * heartbeat, permitLeaseMax) ?? usual
     return {
       ifAvailable: Boolean(given['ifAvailable']),

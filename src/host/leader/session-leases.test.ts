@@ -90,13 +90,13 @@ describe('[S5] a confirmation of a page\u2019s time', () => {
     expect(echoes()).toEqual([])
   })
 
-  it('is pending for two messages of a session at most: the oldest whose round has begun, and the latest', () => {
+  it('[S20] has the latest message of a session whose round is answered', () => {
     for (let time = 1; time <= 20; time += 1) {
       alive(time)
       context.core.currentRound += 1
     }
-    context.core.confirmedRound = context.core.currentRound
-    expect(echoes().map(({ monotonic }) => monotonic)).toEqual([1, 20])
+    context.core.confirmedRound = context.core.currentRound - 5
+    expect(echoes().map(({ monotonic }) => monotonic)).toEqual([15])
   })
 
   it('is not sent before the leader has committed an entry of its own term', () => {

@@ -185,7 +185,7 @@ describe('[X10] a lease is a lease', () => {
     const lock = await done(ben.room.locks.acquire('plan'))
     network.goOffline('ben')
     const written = ben.room.store.set('note', 1)
-    await network.advance(7_000)
+    await network.advance(11_000)
     expect([savingOf(ben), lock.state]).toEqual(['saving', 'unsure'])
     expect(await timeOf(written)).toBeLessThan(4_000)
     await until(() => savingOf(ben) === 'local', 1_000)

@@ -84,8 +84,8 @@ describe('[X9] a page that reaches the server goes on', () => {
     await done(ann.room.locks.acquire('plan'))
     doubles.setAsleep('ann', true)
     const took = await timeOf(ben.room.locks.acquire('plan'))
-    expect(took).toBeGreaterThan(9_000)
-    expect(took).toBeLessThan(16_000)
+    expect(took).toBeGreaterThan(14_000)
+    expect(took).toBeLessThan(21_000)
   })
 
   it.each(['ann', 'ben'])("%s's lid is shut for 7 s, and her waiting calls go on", async (name) => {

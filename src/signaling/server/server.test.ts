@@ -31,7 +31,22 @@ describe('a room', () => {
     const alice = await bench.entered(url, 'room', 'alice')
     const bob = await bench.entered(url, 'room', 'bob')
     bob.socket.terminate()
-    expect(await alice.take('peer-left')).toEqual({ type: 'peer-left', peerId: 'bob' })
+    expect(await alice.take('peer-left')).toEqual({ type: 'peer-left', peerId: 'bob', isCut: true })
+  })
+
+  it('[X9] names such a peer to newcomers of its room until it is back, and lets none of them wait', async () => {
+    const { url } = await bench.server()
+    const alice = await bench.entered(url, 'room', 'alice')
+    const bob = await bench.entered(url, 'room', 'bob')
+    bob.socket.terminate()
+    await alice.take('peer-left')
+    const { cut, unsureMs } = (await bench.entered(url, 'room', 'cat')).answer
+    expect([cut, unsureMs]).toEqual([[{ peerId: 'bob', agoMs: expect.any(Number) }], undefined])
+    expect((await bench.entered(url, 'other', 'cat')).answer.cut).toBeUndefined()
+    const again = await bench.entered(url, 'room', 'bob')
+    again.send({ type: 'leave' })
+    await alice.take('peer-left')
+    expect((await bench.entered(url, 'room', 'dan')).answer.cut).toBeUndefined()
   })
 
   it('never passes a signal to another room', async () => {

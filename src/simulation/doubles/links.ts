@@ -88,8 +88,9 @@ export function overSocket(caller: Caller, links: PageLinks, ...opening: Paramet
   return {
     ...links,
     get peers() {
-      const [{ isUp, shown }, { isUnsure, isAsking }] = [socket, socket.client]
-      return { ...links.peers, shown, answer: isUp ? ('server' as const) : undefined, isUnsure, isAsking }
+      const [{ isUp, shown, cut }, { isUnsure, isAsking, hasPong }] = [socket, socket.client]
+      const answer = isUp ? ('server' as const) : undefined
+      return { ...links.peers, shown, answer, isUnsure, isAsking, hasPong, cut }
     },
     registrar: registrar && {
       lookUp: () => socket.ask(() => registrar.lookUp()),
