@@ -38,7 +38,7 @@ async function begin(browsers: readonly string[]) {
     page.close()
     return time
   }
-  return { storage, pages, watch, timeOf }
+  return { trip, storage, pages, watch, timeOf }
 }
 
 it.each([20_000, 20_500, 21_000, 21_500])(
@@ -71,4 +71,19 @@ it('[X4] a running clock costs two copies a minute and is no unsaved work, and a
   expect([storage.calls.put - put, [...unsaved]]).toEqual([expect.toBeOneOf([3, 4]), [0]])
   for (const { page } of pages) page.crash()
   expect(await timeOf('ben')).toBeGreaterThan(shown - lostByCrash)
+})
+
+it('[X4] a page that shows its own older game first has the later time together with the later state', async () => {
+  const { pages, watch, trip } = await begin(['ann'])
+  for (const { game } of pages) await trip.done(game.dispatch('e5'))
+  const shown = await watch(20_000)
+  for (const { page } of pages) page.close()
+  const { room } = await trip.open('ben')
+  const game = replicate(room, 'chess', rules)
+  const times: number[] = []
+  game.subscribe((moves) => moves === 2 && times.push(game.now()))
+  await trip.until(() => times.length > 0)
+  for (let i = 0; i < 30; i++, await trip.network.advance(100)) times.push(game.now())
+  expect(Math.min(...times)).toBeGreaterThan(shown - lostByClose)
+  expect(Math.max(...times)).toBeLessThan(shown + 3_000 + lostByClose)
 })

@@ -1,5 +1,6 @@
 /** The time of a reducer: the room's clock (C1), which this page reads now and then and continues by its own. */
 
+import type { HostMetrics } from '../../contract/records.js'
 import type { Instant } from '../../shared/instant.js'
 import type { Context } from './context.js'
 import type { Follower } from './follower.js'
@@ -45,16 +46,22 @@ export class GameClock<S, A> {
    */
   async read(isInUse = false): Promise<void> {
     const latest = this.#follower.view.game.point.time
+    const metrics = await this.ask()
+    if (!metrics) return
+    const { clusterTime: time, voters, raftLeader } = metrics
+    if (time + this.shift < latest - lagMax) this.#shift = Math.ceil(latest - time)
+    const isInCharge = raftLeader === this.#context.peer.peerId || (voters.length === 1 && raftLeader !== null)
+    if (isInUse && isInCharge) this.#store(time, this.#follower.view.game.point.time)
+  }
+
+  /** Takes the room's time without comparing it with the game, which may be that of another history. */
+  async ask(): Promise<HostMetrics | null> {
     this.#isReading = true
     // A room that has ended has no clock. Its calls report that.
     const metrics = await this.#context.peer.connection.call({ type: 'metrics' }).catch(() => null)
     this.#isReading = false
-    if (!metrics) return
-    const { clusterTime: time, voters, raftLeader } = metrics
-    this.#reading = { time, at: this.#context.clock.now() }
-    if (time + this.shift < latest - lagMax) this.#shift = Math.ceil(latest - time)
-    const isInCharge = raftLeader === this.#context.peer.peerId || (voters.length === 1 && raftLeader !== null)
-    if (isInUse && isInCharge) this.#store(time, this.#follower.view.game.point.time)
+    if (metrics) this.#reading = { time: metrics.clusterTime, at: this.#context.clock.now() }
+    return metrics
   }
 
   /** Once all voters have closed, the clock begins again at the last entry. An empty transaction is such an entry. */

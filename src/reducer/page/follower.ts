@@ -35,6 +35,8 @@ export interface FollowerPort<S, A> extends Context<S, A> {
   statusChanged(): void
   /** Is awaited before the first call of `changed`. */
   loading?(): Promise<void>
+  /** Awaited before the game of another history is shown, so that it comes with that history's clock. */
+  resyncing?(): Promise<unknown>
   /** `latest` has the game's new actions, and maybe earlier ones. `isResync`: the watch has missed changes. */
   changed(view: View<S>, latest: readonly Played[], isResync: boolean): void
 }
@@ -103,6 +105,7 @@ export class Follower<S, A> {
         const count = changes.length
         // The list has to be as new as the game that the mirror gets.
         if (isFirst || change.resync || changes.some((one) => this.#isOtherHead(one))) this.#readList()
+        if (change.resync && !isFirst) await this.#port.resyncing?.()
         await this.#listRead
         const latest = this.#commit(changes)
         changes = []

@@ -44,6 +44,7 @@ export class Player<S, A> {
     this.follower = new Follower({
       ...context,
       loading: () => this.clock.read(),
+      resyncing: () => this.clock.ask(),
       changed: (view, latest, isResync) => this.#confirm(view, latest, isResync),
       statusChanged: () => {
         void this.clock.read()
