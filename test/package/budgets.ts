@@ -19,6 +19,8 @@ export const budgets = {
    * its links, and an app on `join` loads none of it. These bytes take 0.15 s on that line.
    */
   app: 29_000,
+  /** What `bind` adds to an app on `openRoom`, with the edits that it rests on. The aim is 7,000. */
+  forms: budgetFor(9_258),
 } as const
 
 /** The sum of the files' bytes after gzip. pako is pinned, while the result of `node:zlib` depends on the build of Node. */

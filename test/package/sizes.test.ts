@@ -57,3 +57,18 @@ await room.store.set('key', 'value')
   console.log(`comity/app: ${bytes} of ${budgets.app} bytes gzipped`)
   expect(bytes).toBeLessThanOrEqual(budgets.app)
 })
+
+it('what `comity/forms` adds to an app on `openRoom` is within its budget', async () => {
+  const bytesWith = async (line: string): Promise<number> => {
+    const app = `
+import { openRoom } from ${builtModule('app/index.js')}
+import { bind } from ${builtModule('forms/index.js')}
+const room = await openRoom('room', { askName: true })
+${line}
+`
+    return weigh(loaded(await chunksOf(app), neverLoaded))
+  }
+  const bytes = (await bytesWith("bind(document.body, room, 'form/')")) - (await bytesWith(''))
+  console.log(`comity/forms: ${bytes} of ${budgets.forms} bytes gzipped`)
+  expect(bytes).toBeLessThanOrEqual(budgets.forms)
+})
