@@ -88,7 +88,7 @@ export class Preview {
     if (!this.#isTaken && this.isBusy && !(isOnline && mail.isBusy)) {
       this.#isTaken = true
       const isKept = mail.answer({ type: 'mail.follow', consistency, mayFork: false }) === null
-      const found = { letters: [[id, letter] as const], order: [id], isAlone: false, isOnline }
+      const found = { letters: [[id, letter] as const], order: [id], cut: [], isAlone: false, isOnline }
       if (!isKept) mail.answer({ type: 'mail.take', consistency, ...found })
     }
     if (isOnline) return
