@@ -13,7 +13,7 @@ process.env['COMITY_TEST_BROWSER'] ??= chooseBrowser()
 
 /** What is asked and answered: no test of these is about how long something takes. */
 const calls =
-  /\/(web-locks[a-z-]*|locks[a-z-]*|store|semaphore|storage|versions|identity|demo|demo-pairing|demo-private|examples|sections|notes|game|founding|private|linearizability|contract|webkit|authors|ballot|board|channel|chunks|demo-reader|frameworks|inspector|lexical|logout|members|no-webrtc|reducer|rejoin|serving|worker-start)\.spec\.ts$/
+  /\/(web-locks[a-z-]*|locks[a-z-]*|store|semaphore|storage|versions|identity|demo|demo-pairing|demo-private|examples|sections|notes|game|founding|private|linearizability|contract|webkit|authors|ballot|board|channel|chunks|demo-reader|forms|frameworks|inspector|lexical|logout|members|no-webrtc|reducer|rejoin|serving|worker-start)\.spec\.ts$/
 
 /** Failures in which no test measures a time or starts a development server, so each file may run beside any other. */
 const untimed =
