@@ -1,8 +1,8 @@
 /** Asks which person is at the page: in the bar, or by the app's own function. */
 import { whenAborted } from '../client/aborted.js'
 import { LoadableValue } from '../client/observable.js'
+import type { AnyRoom } from './any-room.js'
 import type { Bar } from './bar/bar.js'
-import type { AnyRoom } from './opened.js'
 import type { Opening } from './options.js'
 import { nameMax, namesOf, observePeople, peopleOf } from './people.js'
 import { checkAnswer, type NameAnswer, storeLastName, storeUser } from './person.js'

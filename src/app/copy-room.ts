@@ -2,7 +2,7 @@
 import { peerOf } from '../client/entry-peer.js'
 import type { JoinOptions } from '../client/options.js'
 import { createSecret, roomAddress } from '../client/secret.js'
-import type { AnyRoom } from './opened.js'
+import type { AnyRoom } from './any-room.js'
 import { type Page, quietly } from './page.js'
 import { storeUser } from './person.js'
 import { type KnownRoom, remember } from './rooms.js'

@@ -3,7 +3,7 @@
  * It writes the keys of `guests/member/ends.ts` itself, because the page need not serve guests.
  */
 import { peerOf } from '../client/entry-peer.js'
-import type { AnyRoom } from './opened.js'
+import type { AnyRoom } from './any-room.js'
 import { findRoom, remember } from './rooms.js'
 
 const prefix = 'comity:guests/'

@@ -3,10 +3,11 @@ import { typeOf } from '../client/arguments.js'
 import { ComityError } from '../client/errors.js'
 import { optionsOf } from '../client/ignored-options.js'
 import type { Room } from '../client/room.js'
+import type { AnyRoom } from './any-room.js'
 import type { Door } from './door.js'
-import { type AnyRoom, checkOpened } from './opened.js'
+import type { Removal } from './how-to-remove.js'
+import { checkOpened } from './opened.js'
 import { namesOf, observePeople } from './people.js'
-import type { Removal } from './removal.js'
 
 /** The options of `forgetRoom` and `rooms.remove`. */
 export interface RemoveOptions {

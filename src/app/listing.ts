@@ -1,6 +1,6 @@
 import type { Door } from './door.js'
+import type { Removal } from './how-to-remove.js'
 import type { OtherRooms } from './other-rooms.js'
-import type { Removal } from './removal.js'
 import type { KnownRoom } from './rooms.js'
 
 /** What a visit and its bar know of this browser's list of rooms. An app that passes `secret` has none. */

@@ -1,7 +1,8 @@
 /** The invite link as an observable, for an app that shows it. */
 import { type Observable, ObservableValue } from '../client/observable.js'
 import type { Room } from '../client/room.js'
-import { type AnyRoom, checkOpened } from './opened.js'
+import type { AnyRoom } from './any-room.js'
+import { checkOpened } from './opened.js'
 import { listWatchers } from './rooms.js'
 
 const observed = /* @__PURE__ */ new WeakMap<object, Observable<string>>()

@@ -1,4 +1,4 @@
-import type { AnyRoom } from './opened.js'
+import type { AnyRoom } from './any-room.js'
 
 /**
  * At the page's first write, asks the browser to keep the site's storage. Chromium and Safari decide by themselves.

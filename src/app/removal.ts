@@ -1,4 +1,5 @@
 /** Takes a room off this browser. */
+
 import { forgetListeners, forgetUser, lastNameKey, leaveLink } from '../client/app-texts.js'
 import { peerOf } from '../client/entry-peer.js'
 import { ComityError } from '../client/errors.js'
@@ -6,15 +7,13 @@ import { forget } from '../client/join.js'
 import { roomAddress } from '../client/secret.js'
 import { UnsentWorkError } from '../client/unsent-work-error.js'
 import { observeSaving } from '../mailbox/index.js'
+import type { AnyRoom } from './any-room.js'
 import { guardHistory, noteRemoved } from './history.js'
-import type { AnyRoom } from './opened.js'
+import type { Removal } from './how-to-remove.js'
 import type { Opening } from './options.js'
 import { findRoom, tellOfList } from './rooms.js'
 import { dropHeld } from './texts.js'
 import { stateOfWork } from './work.js'
-
-/** How `forget` treats unsent work. */
-export type Removal = { ifSaved: true } | { acceptDataLoss: true }
 
 /** Deletes the room's data, its row in the list, and its person. Rejects as `forget` does. */
 export async function forgetAll(

@@ -2,10 +2,11 @@
 import { peerOf } from '../client/entry-peer.js'
 import { SignalingError } from '../client/errors.js'
 import { type Observable, ObservableValue } from '../client/observable.js'
-import type { Waiting } from '../client/page/waiting/waiting.js'
 import type { Room } from '../client/room.js'
+import type { Waiting } from '../client/waiting.js'
 import { MailboxError, observeSaving, type SavingStatus } from '../mailbox/index.js'
-import { type AnyRoom, openedOf } from './opened.js'
+import type { AnyRoom } from './any-room.js'
+import { openedOf } from './opened.js'
 import { english, type Words } from './words.js'
 import { followWork, stateOfWork } from './work.js'
 

@@ -1,5 +1,5 @@
 import { peerOf } from '../client/entry-peer.js'
-import type { AnyRoom } from './opened.js'
+import type { AnyRoom } from './any-room.js'
 import { observePeople } from './people.js'
 
 /**

@@ -1,7 +1,7 @@
 /** Where a person's work is. `observeSaving` says `local` as long as no server answers, also if none of that work is new. */
 import { peerOf } from '../client/entry-peer.js'
 import { MailboxError, observeSaving, type SavingStatus } from '../mailbox/index.js'
-import type { AnyRoom } from './opened.js'
+import type { AnyRoom } from './any-room.js'
 
 /** The state of `observeSaving`, but `saved` in an outage if a server has confirmed all work before. */
 export function stateOfWork(room: AnyRoom): SavingStatus['state'] {

@@ -1,5 +1,5 @@
 /** What the room does, why it waits, and what helps. */
-import type { Waiting } from '../client/page/waiting/waiting.js'
+import type { Waiting } from '../client/waiting.js'
 import type { OwnWait } from '../contract/inspection.js'
 import { shortId } from '../shared/log-text.js'
 import type { AnyRoom, RoomReader } from './reader.js'

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react'
 import { findPeer } from '../client/entry-peer.js'
-import type { Waiting } from '../client/page/waiting/waiting.js'
+import type { Waiting } from '../client/waiting.js'
 import { useRoomFor } from './context.js'
 import { listen } from './observable.js'
 

@@ -1,7 +1,7 @@
 import { createServer, type Socket } from 'node:net'
 import { describe, it, type TestContext, vi } from 'vitest'
 import { freePort } from '../../scripts/port.js'
-import type { Waiting } from '../../src/client/page/waiting/waiting.js'
+import type { Waiting } from '../../src/client/waiting.js'
 import type { NodeJoinOptions, Room } from '../../src/node/index.js'
 import { createNodeRooms } from '../../src/node/rooms.js'
 import { createSignalingServer } from '../../src/signaling/index.js'

@@ -1,6 +1,6 @@
 /** A browser calls `forget()` while it has a vote that the others need (N8). */
 import { describe, expect, it } from 'vitest'
-import type { Waiting } from '../../src/client/page/waiting/waiting.js'
+import type { Waiting } from '../../src/client/waiting.js'
 import { encode } from '../../src/shared/codec.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'

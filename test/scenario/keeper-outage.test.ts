@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Waiting } from '../../src/client/page/waiting/waiting.js'
+import type { Waiting } from '../../src/client/waiting.js'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { everyNth } from '../thorough.js'

@@ -1,5 +1,5 @@
 /** The tabs of a browser are one person. This makes one of them another, so that a developer can play both sides. */
-import type { AnyRoom } from '../opened.js'
+import type { AnyRoom } from '../any-room.js'
 import { becomeAnotherInTab } from '../person.js'
 import { otherTabsOf } from '../removal.js'
 import type { Words } from '../words.js'

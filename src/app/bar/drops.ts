@@ -1,7 +1,7 @@
 /** Tells a player of her moves that a game has dropped, in an app that does not show them itself. */
 import { peerOf } from '../../client/entry-peer.js'
 import { dropListeners, type UnreadDrops } from '../../shared/unread-drops.js'
-import type { AnyRoom } from '../opened.js'
+import type { AnyRoom } from '../any-room.js'
 import type { Words } from '../words.js'
 import { element, fill } from './dom.js'
 import { notice } from './notice.js'

@@ -1,6 +1,7 @@
 /** The panel with all of the room's people. It can remove an absent one. */
+
+import type { AnyRoom } from '../any-room.js'
 import { removePerson } from '../endings.js'
-import type { AnyRoom } from '../opened.js'
 import { observePeople } from '../people.js'
 import type { Words } from '../words.js'
 import { element, fill } from './dom.js'

@@ -1,7 +1,7 @@
 /** Without a mailbox, only a person can decide that the others will not come. */
 import { peerOf } from '../../client/entry-peer.js'
 import type { Timer } from '../../shared/instant.js'
-import type { AnyRoom } from '../opened.js'
+import type { AnyRoom } from '../any-room.js'
 import type { Words } from '../words.js'
 import { fill } from './dom.js'
 import { notice } from './notice.js'

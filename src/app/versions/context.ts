@@ -1,8 +1,8 @@
 /** What the list of versions and a tab that looks at one have in common. */
 import type { Versions } from '../../versions/index.js'
+import type { AnyRoom } from '../any-room.js'
 import { element, live } from '../bar/dom.js'
 import { asError } from '../bar/notice.js'
-import type { AnyRoom } from '../opened.js'
 import type { Words } from '../words.js'
 import type { AllVersionWords } from './words.js'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { resumeTrip } from '../../../test/released/stored-histories.js'
-import type { Waiting } from '../../client/page/waiting/waiting.js'
+import type { Waiting } from '../../client/waiting.js'
 import { doublesOf } from '../../testing/doubles.js'
 import type { MemoryPage } from '../../testing/page.js'
 import { mailbox } from '../index.js'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { Waiting } from '../../client/page/waiting/waiting.js'
 import { editKey } from '../../client/store/edit.js'
+import type { Waiting } from '../../client/waiting.js'
 import { observeSaving } from '../index.js'
 import { planTrip, TestStorage } from '../test-trip.js'
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { isThorough } from '../../../test/thorough.js'
-import type { Waiting } from '../../client/page/waiting/waiting.js'
 import { editKey } from '../../client/store/edit.js'
+import type { Waiting } from '../../client/waiting.js'
 import { serveGuests } from '../../guests/index.js'
 import { observeSaving } from '../index.js'
 import { planWitnessedTrip } from '../test-trip.js'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { everyNth } from '../../../test/thorough.js'
-import type { Waiting } from '../../client/page/waiting/waiting.js'
 import { editKey } from '../../client/store/edit.js'
+import type { Waiting } from '../../client/waiting.js'
 import { observeSaving } from '../index.js'
 import { planTrip } from '../test-trip.js'
 

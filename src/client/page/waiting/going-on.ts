@@ -1,7 +1,9 @@
 /** Drives the tables of `rules.ts`: gathers the facts of a wait, names the rule that fires, and asks for its fork. */
+
+import type { Waiting } from '../../waiting.js'
 import type { PagePeer } from '../peer.js'
 import { type Rule, retryTime, type Wait, type WaitFacts, waitRules } from './rules.js'
-import { knowsKeeper, type Surroundings, type Waiting } from './waiting.js'
+import { knowsKeeper, type Surroundings } from './waiting.js'
 
 /** `onWaiting` says `loading` for this long after signaling's answer at most, ms. A saved state is forked after 10 s. */
 const doneWithin = 12_000

@@ -1,0 +1,2 @@
+/** How `forget` treats unsent work. */
+export type Removal = { ifSaved: true } | { acceptDataLoss: true }
