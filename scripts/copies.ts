@@ -19,7 +19,9 @@ export function writeCopies(dist: string): void {
   // The network chunk has these too.
   copy(dist, ['network/signal-seal.js'], ['network/limits.js'])
   copy(dist, ['mailbox/sending/company.js', 'mailbox/copies/seal.js'], ['shared/shape.js'], 'mailbox')
+  copy(dist, ['network/mesh-signal.js'], ['shared/hex.js'], 'network')
   copy(dist, transport, [
+    'shared/hex.js',
     'shared/shape.js',
     'signaling/bucket.js',
     'signaling/client/dial-times.js',

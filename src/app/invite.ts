@@ -2,6 +2,7 @@
  * An invite as text: `SECRET`, or `SECRET-PASS` once a member has replaced the room's first link. Mail programs change
  * the dash, break the digits into lines and cut them off, so the reader takes more forms than the writer makes.
  */
+import { hexOf } from '../shared/hex.js'
 
 export interface Invite {
   /** 40 hex digits. Its checksum tells to which name of rooms it belongs. */
@@ -74,7 +75,7 @@ export function inviteIn(text: string, secret: string): ParsedInvite | undefined
 
 export function newPass(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(passDigits / 2))
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+  return hexOf(bytes)
 }
 
 /** An invite to no room, with which to try an app's function. */

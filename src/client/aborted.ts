@@ -34,3 +34,12 @@ function listen(signal: AbortSignal): readonly [Set<() => void>, () => void] {
 function callWeakly(run: WeakRef<() => void>): () => void {
   return () => run.deref()?.()
 }
+
+/** Settles as the promise does, or rejects with the reason of the signal if that aborts first. */
+export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (!signal) return promise
+  return new Promise((resolve, reject) => {
+    if (signal.aborted) reject(signal.reason)
+    promise.then(resolve, reject).finally(whenAborted(signal, () => reject(signal.reason)))
+  })
+}

@@ -4,7 +4,8 @@
  */
 import type { QueueRecord } from '../machine/queue/view.js'
 import { isTaskOf, taskPrefixOf } from '../shared/task-keys.js'
-import { unlessAborted, whileInRoom } from './holds/loop.js'
+import { unlessAborted } from './aborted.js'
+import { whileInRoom } from './holds/loop.js'
 import type { Loadable } from './observable.js'
 import type { Scope } from './scope.js'
 import type { WaitBounds } from './wait.js'

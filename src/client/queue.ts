@@ -7,6 +7,7 @@ import type { QueueRecord } from '../machine/queue/view.js'
 import { durationMax } from '../machine/settings.js'
 import { isTaskOf, taskPrefixOf } from '../shared/task-keys.js'
 import { decodeValue, type Storable, type Value } from '../shared/value.js'
+import { unlessAborted } from './aborted.js'
 import { checkDuration, checkInteger, checkMembers } from './arguments.js'
 import {
   ComityError,
@@ -17,7 +18,7 @@ import {
   TaskLostError,
 } from './errors.js'
 import { Hold, type HoldEvents, type HoldSource, type HoldState, holdOf, usualLease } from './holds/hold.js'
-import { checkFunction, checkOnError, repeat, unlessAborted, whileInRoom } from './holds/loop.js'
+import { checkFunction, checkOnError, repeat, whileInRoom } from './holds/loop.js'
 import { observePart } from './holds/observe.js'
 import type { Loss } from './holds/request.js'
 import { checkNoOptions, optionsOf, waitOptions } from './ignored-options.js'

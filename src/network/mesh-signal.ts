@@ -3,6 +3,7 @@
  * are validated before simple-peer reads them, since it destroys itself on any that it cannot read.
  */
 
+import { hexOf } from '../shared/hex.js'
 import * as s from '../shared/shape.js'
 import { signalTextMax } from './limits.js'
 
@@ -112,5 +113,5 @@ export function foreignVersion(text: string): number | undefined {
 }
 
 export function newConnectionId(): string {
-  return [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, '0')).join('')
+  return hexOf(crypto.getRandomValues(new Uint8Array(16)))
 }

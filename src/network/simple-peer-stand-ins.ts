@@ -2,6 +2,7 @@
  * What simple-peer needs of six packages, as far as `webrtc.ts` uses simple-peer. The packages
  * themselves are polyfills of Node, and four times as large as simple-peer.
  */
+import { hexOf } from '../shared/hex.js'
 
 type Listener = (...values: unknown[]) => void
 
@@ -42,7 +43,7 @@ export const Buffer = { from: (bytes: ArrayBuffer): Uint8Array => new Uint8Array
 /** For `randombytes`: names the data channel. The text is hexadecimal. */
 export function randomBytes(count: number): { toString(): string } {
   const bytes = crypto.getRandomValues(new Uint8Array(count))
-  return { toString: () => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('') }
+  return { toString: () => hexOf(bytes) }
 }
 
 /** For `err-code`. An assignment would fail, since a DOMException has a getter `code`. */

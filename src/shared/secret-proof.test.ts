@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { hexOf, newSecret, roomKeysOf } from './secret.js'
+import { hexOf } from './hex.js'
+import { newSecret, roomKeysOf } from './secret.js'
 import { addressProvedBy, proofOf } from './secret-proof.js'
 
 test.each(['trip', 'Grüße 🎉\ud800', 'x'.repeat(256)])(

@@ -5,7 +5,7 @@
  * compression: the state of SHA-256 after the outer key, and the inner hash. So it is a preimage of the address. The
  * room's keys come from later HMACs, which also need the state after the inner key, and no client sends that.
  */
-import { hexOf } from './secret.js'
+import { bytesOfHex, hexOf } from './hex.js'
 
 /** The bytes of a block of SHA-256. */
 const blockBytes = 64
@@ -24,7 +24,7 @@ export async function proofOf(name: string, secret: string): Promise<string> {
     ['sign'],
   )
   const key = new Uint8Array(blockBytes)
-  key.set(new Uint8Array(await subtle.sign('HMAC', salt, bytesOf(secret.trim().slice(0, 32)))))
+  key.set(new Uint8Array(await subtle.sign('HMAC', salt, bytesOfHex(secret.trim().slice(0, 32)))))
   const padded = (pad: number): Uint8Array => key.map((byte) => byte ^ pad)
   const inner = await subtle.digest('SHA-256', Uint8Array.of(...padded(0x36), ...encoder.encode(name), 1))
   return hexOf(compress(wordsOfRoots(Math.sqrt, 8), padded(0x5c))) + hexOf(new Uint8Array(inner))
@@ -33,8 +33,8 @@ export async function proofOf(name: string, secret: string): Promise<string> {
 /** The address of the room for which these 128 hex digits are the proof. */
 export function addressProvedBy(proof: string): string {
   // SHA-256 pads a message of 768 bits so.
-  const block = bytesOf(`${proof.slice(64)}80${'300'.padStart(62, '0')}`)
-  return hexOf(compress(wordsOf(bytesOf(proof.slice(0, 64))), block).subarray(4, 20))
+  const block = bytesOfHex(`${proof.slice(64)}80${'300'.padStart(62, '0')}`)
+  return hexOf(compress(wordsOf(bytesOfHex(proof.slice(0, 64))), block).subarray(4, 20))
 }
 
 /** The state after one more block (FIPS 180-4, 6.2.2). WebCrypto, Node and the API of `@noble/hashes` hide that state. */
@@ -72,8 +72,4 @@ function wordsOfRoots(root: (prime: number) => number, count: number): number[] 
 
 function wordsOf({ buffer, length }: Uint8Array): number[] {
   return Array.from({ length: length / 4 }, (_, index) => new DataView(buffer).getInt32(4 * index))
-}
-
-function bytesOf(hex: string): Uint8Array<ArrayBuffer> {
-  return Uint8Array.from(hex.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))
 }

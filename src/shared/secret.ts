@@ -1,4 +1,5 @@
 /** The secret of a private room, and the names and keys that are derived from it (K1). Runs in pages and in Node. */
+import { bytesOfHex, hexOf } from './hex.js'
 
 /** What the holders of a secret share. */
 export interface RoomKeys {
@@ -37,7 +38,7 @@ export async function newSecret(name: string, parent: RoomKeys | null = null): P
 export async function roomKeysOf(name: string, secret: string): Promise<RoomKeys | null> {
   const [, seedText, given] = /^([0-9a-f]{32})([0-9a-f]{8})(?![0-9a-z])/.exec(secret.trim().toLowerCase()) ?? []
   if (seedText === undefined) return null
-  const seed = Uint8Array.from(seedText.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))
+  const seed = bytesOfHex(seedText)
   const { check, ...keys } = await derive(name, seed)
   return check === given ? keys : null
 }
@@ -59,8 +60,4 @@ async function hkdf(key: Uint8Array, salt: string, info: string, bytes: number):
   const imported = await crypto.subtle.importKey('raw', key.slice(), 'HKDF', false, ['deriveBits'])
   const algorithm = { name: 'HKDF', hash: 'SHA-256', salt: encoder.encode(salt), info: encoder.encode(info) }
   return new Uint8Array(await crypto.subtle.deriveBits(algorithm, imported, bytes * 8))
-}
-
-export function hexOf(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
 }

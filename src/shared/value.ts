@@ -2,6 +2,7 @@ import { major } from './cbor.js'
 import { readCbor, type TagDecoder } from './cbor-reader.js'
 import { type CborWriter, writeCbor } from './cbor-writer.js'
 import { compareStrings } from './codec.js'
+import { bytesOfHex, hexOf } from './hex.js'
 import type { DeclaredValue } from './register.js'
 
 /** Largest encoded value, bytes. */
@@ -188,9 +189,7 @@ function writeBigint(writer: CborWriter, value: bigint): void {
   const digits = (value < 0n ? -1n - value : value).toString(16)
   const even = digits.length % 2 === 0 ? digits : `0${digits}`
   writer.head(major.tag, value < 0n ? tag.negativeBigint : tag.bigint)
-  writer.bytes(
-    Uint8Array.from({ length: even.length / 2 }, (_, i) => Number.parseInt(even.slice(2 * i, 2 * i + 2), 16)),
-  )
+  writer.bytes(bytesOfHex(even))
 }
 
 function refuse(path: string, what: string): never {
@@ -249,7 +248,7 @@ function decodeMap(items: readonly unknown[]): Map<unknown, unknown> {
 }
 
 function decodeBigint(bytes: Uint8Array): bigint {
-  const digits = Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+  const digits = hexOf(bytes)
   return BigInt(`0x${digits || '0'}`)
 }
 

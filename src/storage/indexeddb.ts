@@ -2,9 +2,11 @@
  * Stores the state of a peer in the browser: one database for each identity, and one transaction
  * for each turn. `identities.ts` has the browser's registry of identities, keys and rooms.
  */
+
 import { type DBSchema, type IDBPDatabase, type IDBPTransaction, unwrap } from 'idb'
 import type { Incarnation } from '../raft/entry.js'
 import type { Snapshot, SnapshotMeta } from '../raft/message.js'
+import { createTurns, type InTurn } from '../shared/in-turn.js'
 import { StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 import {
   ended,
@@ -72,7 +74,7 @@ export class IndexedDbStorage implements Storage {
   #lost: StorageFault | null = null
   #onlost: (fault: StorageFault) => void = () => {}
   /** Settles with the last write that was requested. */
-  #last: Promise<void> = Promise.resolve()
+  readonly #inTurn: InTurn = createTurns()
 
   private constructor(
     database: IDBPDatabase<Schema>,
@@ -149,14 +151,12 @@ export class IndexedDbStorage implements Storage {
 
   /** Writes one batch after another, because a write must fail if one before it fails. */
   write(batch: WriteBatch): Promise<void> {
-    const written = this.#last.then(() => this.#write(batch))
-    this.#last = written.catch(() => {})
-    return written
+    return this.#inTurn(() => this.#write(batch))
   }
 
   /** The key of the next record is taken if this life has ended. A write of this life that is under way has not taken it yet, or has moved on. */
   async confirm(): Promise<void> {
-    await this.#last
+    await this.#inTurn(() => {})
     await this.#unlessFailed(async () => {
       const { next } = this.#journal
       if ((await this.#database.get('journal', next)) === ended) throw this.#takenOver()

@@ -1,4 +1,5 @@
 /** Runs a `World`: in step with real time, and ahead of it on request. */
+import { createTurns, type InTurn } from '../shared/in-turn.js'
 import { nodeModule, settled } from '../simulation/doubles/macrotask.js'
 import type { World } from '../simulation/doubles/world.js'
 
@@ -20,7 +21,7 @@ export class VirtualTime {
   readonly #isHurried: () => boolean
   readonly #onError: (error: unknown) => void
   /** Settles after the last run that was asked for. Runs of the world must not overlap. */
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #inTurn: InTurn = createTurns()
   #timer: ReturnType<typeof setTimeout> | undefined
   #isStopped = false
 
@@ -43,21 +44,19 @@ export class VirtualTime {
 
   /** Lets this much virtual time pass, ms, or less if `stop` is called. Rejects if the world has failed. */
   pass(ms: number): Promise<void> {
-    const run = this.#last.then(async () => {
+    return this.#inTurn(async () => {
       runFakedMicrotasks()
       // What the test has just called reaches the world in microtasks.
       await settled()
       await this.#world.run(ms, () => this.#isStopped)
     })
-    this.#last = run.catch(() => {})
-    return run
   }
 
   /** Resolves when no event runs any more, and no timer is left. */
   async stop(): Promise<void> {
     this.#isStopped = true
     clearTimeout(this.#timer)
-    await this.#last
+    await this.#inTurn(() => {})
   }
 
   #follow(since: number): void {

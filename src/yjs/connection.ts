@@ -1,4 +1,5 @@
 /** One stretch of time in which a provider exchanges its document and its awareness, and the flushes of that time. */
+
 import {
   type Awareness,
   applyAwarenessUpdate,
@@ -6,6 +7,7 @@ import {
   modifyAwarenessUpdate,
   removeAwarenessStates,
 } from 'y-protocols/awareness'
+import { unlessAborted } from '../client/aborted.js'
 import type { EntryPeer } from '../client/entry-peer.js'
 import { ComityError } from '../client/errors.js'
 import { Audience, type Flushed } from './audience.js'
@@ -68,7 +70,7 @@ export class Connection {
     const ended = new AbortController()
     const end = (): void => ended.abort(signal?.reason)
     signal?.addEventListener('abort', end)
-    const flushed = untilAborted(this.document.flush(ended.signal), ended.signal)
+    const flushed = unlessAborted(this.document.flush(ended.signal), ended.signal)
     this.#flushes.set(flushed, ended)
     try {
       return await flushed
@@ -114,15 +116,4 @@ export class Connection {
     documents.closing.add(closed)
     return flushed
   }
-}
-
-/** Settles as the promise does, or rejects with the signal's reason. */
-export function untilAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (!signal) return promise
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason)
-    if (signal.aborted) abort()
-    signal.addEventListener('abort', abort)
-    promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort))
-  })
 }

@@ -1,5 +1,6 @@
 /** The messages on a room's topic (N7). Those of a private room are sealed as a whole. */
 
+import { hexOf } from '../../shared/hex.js'
 import * as s from '../../shared/shape.js'
 import { idSchema } from '../protocol.js'
 import { digest } from './sha256.js'
@@ -80,7 +81,7 @@ const everyPeer = ''
 /** `room` is the name of an open room, or the address of a private one. */
 export function topicOf(room: string): string {
   const hash = digest(new TextEncoder().encode(`comity topic ${room}`)).subarray(0, 16)
-  return `comity-${Array.from(hash, (byte) => byte.toString(16).padStart(2, '0')).join('')}`
+  return `comity-${hexOf(hash)}`
 }
 
 /** JSON of only ASCII characters. */
