@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { namesOf } from '../../src/app/people.js'
+import { namesOf } from '../../src/app/people/people.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
 import { blankPage, countPeople, guideOptions, guideRoom, loggedErrors } from '../../test/recipes/harness.js'
 import { showGame } from './game.js'

@@ -4,10 +4,10 @@ import { ComityError } from '../client/errors.js'
 import { optionsOf } from '../client/ignored-options.js'
 import type { Room } from '../client/room.js'
 import type { AnyRoom } from './any-room.js'
-import type { Door } from './door.js'
-import type { Removal } from './how-to-remove.js'
-import { checkOpened } from './opened.js'
-import { namesOf, observePeople } from './people.js'
+import { checkOpened } from './facts.js'
+import type { Door } from './link/door.js'
+import type { Removal } from './list/how-to-remove.js'
+import { namesOf, observePeople } from './people/people.js'
 
 /** The options of `forgetRoom` and `rooms.remove`. */
 export interface RemoveOptions {

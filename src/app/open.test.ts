@@ -4,7 +4,7 @@ import type { PagePeer } from '../client/page/peer.js'
 import { forget, type Room, RoomLeftError } from '../index.js'
 import { observeMailbox } from '../mailbox/index.js'
 import { forgetRoom, inviteLink, nameRoom, observePeople, observeSummary, openRoom } from './index.js'
-import { listRooms } from './rooms.js'
+import { listRooms } from './link/known-rooms.js'
 import { blockedStorage, planVisits } from './test-window.js'
 
 it('two calls at once make one room with one bar, which goes with the last handle', async () => {

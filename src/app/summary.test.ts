@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { Doc } from 'yjs'
 import { ComityProvider } from '../yjs/index.js'
 import { forgetRoom, observeSummary, openRoom } from './index.js'
-import { listRooms } from './rooms.js'
+import { listRooms } from './link/known-rooms.js'
 import { planVisits } from './test-window.js'
 
 /** Ann has saved a key and a document, and has gone offline. */

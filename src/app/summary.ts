@@ -6,7 +6,7 @@ import type { Room } from '../client/room.js'
 import type { Waiting } from '../client/waiting.js'
 import { MailboxError, observeSaving, type SavingStatus } from '../mailbox/index.js'
 import type { AnyRoom } from './any-room.js'
-import { openedOf } from './opened.js'
+import { openedOf } from './facts.js'
 import { english, type Words } from './words.js'
 import { followWork, stateOfWork } from './work.js'
 

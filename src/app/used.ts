@@ -1,6 +1,6 @@
 import { peerOf } from '../client/entry-peer.js'
 import type { AnyRoom } from './any-room.js'
-import { observePeople } from './people.js'
+import { observePeople } from './people/people.js'
 
 /**
  * Calls `run` once: at the page's first write, variable or edit of a document, or when a second person has come. The

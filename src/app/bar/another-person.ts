@@ -1,7 +1,7 @@
 /** The tabs of a browser are one person. This makes one of them another, so that a developer can play both sides. */
 import type { AnyRoom } from '../any-room.js'
-import { becomeAnotherInTab } from '../person.js'
-import { otherTabsOf } from '../removal.js'
+import { otherTabsOf } from '../list/removal.js'
+import { becomeAnotherInTab } from '../people/person.js'
 import type { Words } from '../words.js'
 import { button, element, fill, isOnThisComputer, live } from './dom.js'
 

@@ -1,6 +1,6 @@
 /** What the bar shows of a room's door: the menu's two entries, and why a link no longer works. */
-import type { OnWait } from '../copy-room.js'
-import type { Door, Verdict } from '../door.js'
+import type { OnWait } from '../link/copy-room.js'
+import type { Door, Verdict } from '../link/door.js'
 import type { Words } from '../words.js'
 import { button, element, fill, live, setText } from './dom.js'
 import { notice, type Question } from './notice.js'

@@ -1,6 +1,6 @@
 /** The people in the bar: round initials in the row, and their list. */
-import { colorOf } from '../color.js'
-import type { People } from '../people.js'
+import { colorOf } from '../people/color.js'
+import type { People } from '../people/people.js'
 import type { Words } from '../words.js'
 import { button, element, withName } from './dom.js'
 

@@ -1,6 +1,6 @@
 /** Leads to the room of a pasted link. An installed app has no address bar. */
-import { allowLink } from '../history.js'
-import { secretInText } from '../links.js'
+import { allowLink } from '../link/history.js'
+import { secretInText } from '../link/links.js'
 import type { Words } from '../words.js'
 import { element, field, live } from './dom.js'
 import { attempt } from './notice.js'

@@ -2,7 +2,7 @@
 
 import type { AnyRoom } from '../any-room.js'
 import { removePerson } from '../endings.js'
-import { observePeople } from '../people.js'
+import { observePeople } from '../people/people.js'
 import type { Words } from '../words.js'
 import { element, fill } from './dom.js'
 import { peopleRows } from './faces.js'

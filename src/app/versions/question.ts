@@ -2,7 +2,7 @@
 import type { Effects } from '../../versions/effects.js'
 import { element } from '../bar/dom.js'
 import { notice } from '../bar/notice.js'
-import { nameMax, namesOf } from '../people.js'
+import { nameMax, namesOf } from '../people/people.js'
 import type { Context } from './context.js'
 
 export function questionOf(
