@@ -15,6 +15,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
+import { root } from '../scripts/tree.js'
 import { readEnvironment } from '../src/command/environment.js'
 import { addressesOf, describeAddresses } from '../src/command/serve/addresses.js'
 import { keptCertificate, keptCertificateFile, ownCertificateNotice } from '../src/command/serve/certificate.js'
@@ -38,7 +39,7 @@ class SignalingSwitch {
 
   /**
    * `origins`: the public ones, which may connect besides the pages of this machine; null: every origin may. `folder`: by it a server that a page has
-   * stopped and started knows its rooms and has their mailboxes.
+   * stopped and started knows its rooms.
    */
   constructor(http: Server, origins: readonly string[] | null, folder: string) {
     this.#http = http
@@ -58,7 +59,8 @@ class SignalingSwitch {
         server: this.#http,
         path: signalingPath,
         stateFile: join(this.#folder, 'rooms.json'),
-        mailbox: { directory: join(this.#folder, 'mailbox') },
+        // The copies outlast `npm start`, or the bar would tell each returning browser of a lost one.
+        mailbox: { directory: join(root, 'node_modules/.cache/comity-demo', String(this.#port)) },
         settleMs,
         // The public addresses are those of a tunnel or a proxy.
         trustProxy: this.#origins !== null && this.#origins.length > 0,
@@ -75,10 +77,14 @@ class SignalingSwitch {
     })
   }
 
-  #localOrigins(): string[] {
+  get #port(): number {
     const address = this.#http.address()
     if (address === null || typeof address === 'string') throw new Error('the HTTP server listens on no port')
-    return ['localhost', '127.0.0.1', '[::1]'].map((name) => `http://${name}:${address.port}`)
+    return address.port
+  }
+
+  #localOrigins(): string[] {
+    return ['localhost', '127.0.0.1', '[::1]'].map((name) => `http://${name}:${this.#port}`)
   }
 
   #next(step: () => Promise<void>): Promise<void> {

@@ -4,20 +4,16 @@ export interface Properties {
   readonly class?: string
   readonly text?: string
   readonly testid?: string
-  readonly title?: string
-  readonly hidden?: boolean
 }
 
 type Tags = HTMLElementTagNameMap
 
 export function el<K extends keyof Tags>(tag: K, properties: Properties = {}, ...children: (Node | string)[]): Tags[K] {
   const element = document.createElement(tag)
-  const { class: className, text, testid, title, hidden } = properties
+  const { class: className, text, testid } = properties
   if (className !== undefined) element.className = className
   if (text !== undefined) element.textContent = text
   if (testid !== undefined) element.dataset['testid'] = testid
-  if (title !== undefined) element.title = title
-  if (hidden !== undefined) element.hidden = hidden
   element.append(...children)
   return element
 }
@@ -37,15 +33,30 @@ export function setText(element: HTMLElement, text: string): void {
 export function button(label: string, properties: Properties, onClick: () => void): HTMLButtonElement {
   const element = el('button', { text: label, ...properties })
   element.type = 'button'
-  element.addEventListener('click', onClick)
+  onPress(element, onClick)
   return element
 }
 
-/** `1st`, `2nd`, `3rd`, `4th`. */
-export function ordinal(position: number): string {
-  const tail = position % 100
-  const suffix = tail >= 11 && tail <= 13 ? 'th' : (['th', 'st', 'nd', 'rd'][position % 10] ?? 'th')
-  return `${position}${suffix}`
+/** The second half of a double click is meant for what was there before the first half. */
+export function onPress(target: HTMLElement, press: () => void): void {
+  target.addEventListener('click', ({ detail: clicks }) => clicks > 1 || press())
+}
+
+/** Gives an element a person's colour, which its style takes as `currentcolor`. */
+export function colored<T extends HTMLElement>(element: T, color: string): T {
+  element.style.color = color
+  return element
+}
+
+/** A name behind a dot of its colour. */
+export function chip(name: string, color: string): HTMLElement {
+  return el('span', { class: 'chip' }, colored(el('i'), color), name)
+}
+
+/** Shows those parts of a dialog whose `data-steps` names the step. */
+export function showStep(dialog: HTMLElement, step: string): void {
+  for (const part of dialog.querySelectorAll<HTMLElement>('[data-steps]'))
+    part.hidden = !part.dataset['steps']?.split(' ').includes(step)
 }
 
 /** What an error says, to be put into a sentence: without a period of its own. */

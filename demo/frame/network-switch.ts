@@ -3,29 +3,15 @@
  * ones. The room is not told; it finds out by itself. All tabs of the browser follow, since they share one disk and talk to each other directly: one of them
  * alone would not be apart. The choice outlives a reload.
  */
+import { recall, remember } from './memory.js'
+
 const storageKey = 'comity-demo:offline'
 
+const isStored = (): boolean => recall('localStorage', storageKey) === true
 const isOnLine = () => Reflect.get(Navigator.prototype, 'onLine', navigator) as boolean
 
 const sockets = new Set<WebSocket>()
 const connections = new Set<RTCPeerConnection>()
-
-function isStored(): boolean {
-  try {
-    return localStorage.getItem(storageKey) !== null
-  } catch {
-    return false
-  }
-}
-
-function store(isOffline: boolean): void {
-  try {
-    if (isOffline) localStorage.setItem(storageKey, '')
-    else localStorage.removeItem(storageKey)
-  } catch {
-    // Without storage the choice is this page's alone.
-  }
-}
 
 /** To be made before the page joins its room. */
 export class NetworkSwitch {
@@ -46,7 +32,7 @@ export class NetworkSwitch {
   }
 
   set(isOffline: boolean): void {
-    store(isOffline)
+    remember('localStorage', storageKey, isOffline)
     this.#apply(isOffline)
   }
 

@@ -1,4 +1,4 @@
-/** Remembers the workers that this page starts, so that one can be ended as a crash would end it. Imported before `join`. */
+/** Remembers the workers that this page starts, so that one can be ended as a crash would end it. */
 
 const alive = new Set<Worker>()
 
@@ -18,9 +18,6 @@ export function rememberWorkers(): void {
   globalThis.Worker = RememberedWorker
 }
 
-/** False when there was none. */
-export function endWorkers(): boolean {
-  const ended = alive.size > 0
+export function endWorkers(): void {
   for (const worker of [...alive]) worker.terminate()
-  return ended
 }

@@ -1,7 +1,6 @@
 /** The board: shows a match, plays its turns, and reports the field that the person picks. It knows no room. */
-import { el } from '../frame/dom.js'
-import { paint } from '../frame/person.js'
-import { draw, playTurn } from './paint.js'
+import { el, onPress } from '../frame/dom.js'
+import { draw, type NameOf, playTurn } from './paint.js'
 import { type Match, newMatch, rocksOf, splashOf, width } from './rules.js'
 
 const steps: Readonly<Record<string, readonly [columns: number, rows: number]>> = {
@@ -15,8 +14,9 @@ const middle = (width * width - 1) / 2
 
 export interface BoardOptions {
   readonly pick: (field: number) => void
-  /** Another match is shown than `before`, and the animation of its last turn has ended. */
-  readonly onShown: (before: Match) => void
+  readonly nameOf: NameOf
+  /** Another match is shown, and the animation of its last turn has ended. */
+  readonly onShown: () => void
 }
 
 export class Board {
@@ -40,7 +40,12 @@ export class Board {
     element.addEventListener('pointerleave', () => this.#aimAt(null))
     element.addEventListener('focusout', () => this.#aimAt(null))
     document.addEventListener('keydown', (event) => this.#press(event))
-    draw(this.#buttons, this.#shown)
+    this.redraw()
+  }
+
+  /** Call it when a name has changed. A turn that is being played draws itself. */
+  redraw(): void {
+    if (!this.#isPlaying) draw(this.#buttons, this.#shown, this.#options.nameOf)
   }
 
   /** While a turn is played, the match before it: its result is no news yet. */
@@ -57,9 +62,8 @@ export class Board {
     if (!this.#isPlaying && match !== this.#shown) void this.#catchUp()
   }
 
-  /** `choice`: the field that is picked in the open turn. `isOpen`: another one may be picked. `color`: of the person. */
-  render(color: number | null, choice: number | null, isOpen: boolean): void {
-    paint(this.#element, color)
+  /** `choice`: the field that is picked in the open turn. `isOpen`: another one may be picked. */
+  render(choice: number | null, isOpen: boolean): void {
     this.#choice = choice
     this.#isOpen = isOpen
     this.#outline()
@@ -74,7 +78,7 @@ export class Board {
       for (const each of this.#buttons) each.tabIndex = each === button ? 0 : -1
       if (button.matches(':focus-visible')) this.#aimAt(field)
     })
-    button.addEventListener('click', () => {
+    onPress(button, () => {
       if (this.#mayPick(field)) this.#options.pick(field)
     })
     return button
@@ -128,11 +132,11 @@ export class Board {
       const isNextTurn = match.seed === before.seed && match.turn === before.turn + 1
       this.#outline()
       if (isNextTurn && document.visibilityState === 'visible' && !this.#calm.matches) {
-        await playTurn(this.#buttons, before, match)
-      } else draw(this.#buttons, match)
+        await playTurn(this.#buttons, before, match, this.#options.nameOf)
+      } else draw(this.#buttons, match, this.#options.nameOf)
       this.#shown = match
       this.#isPlaying = this.#next !== match
-      this.#options.onShown(before)
+      this.#options.onShown()
     }
   }
 }

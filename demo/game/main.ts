@@ -1,13 +1,14 @@
 /** The page of Splash, a game in simultaneous turns. */
-import { byId, messageOf, setText } from '../frame/dom.js'
-import { recall, remember } from '../frame/person.js'
-import { openRoomPage, type RoomPage } from '../frame/room-page.js'
+import { colorOf, observePeople, observeSummary } from '../../src/app/index.js'
+import type { Room } from '../../src/index.js'
+import { byId, colored, messageOf, onPress, setText } from '../frame/dom.js'
+import { recall, remember } from '../frame/memory.js'
+import { openRoomPage } from '../frame/room-page.js'
 import { Board } from './board.js'
 import { isOpen } from './match.js'
-import { PlayerList } from './players.js'
-import { playersOf } from './roster.js'
-import { isOver, type Match, turnCount } from './rules.js'
-import { openTable, type Table } from './table.js'
+import { playersOf, rowsOf } from './players.js'
+import { isOver, turnCount } from './rules.js'
+import { openTable } from './table.js'
 import { type Part, wordsFor } from './words.js'
 
 /** The time that is left of a turn is shown anew this often, ms. */
@@ -15,177 +16,93 @@ const tickEvery = 200
 /** Where this tab remembers over a reload that its person only wants to watch. */
 const watchKey = 'comity-demo:watch'
 
-class GamePage {
-  readonly #page: RoomPage
-  readonly #table: Table
-  readonly #board: Board
-  readonly #list = new PlayerList(byId('players', HTMLElement))
-  readonly #join = byId('join', HTMLButtonElement)
-  readonly #watch = byId('watch', HTMLButtonElement)
-  readonly #again = byId('again', HTMLButtonElement)
-  readonly #restart = byId('restart', HTMLButtonElement)
-  #isWatching = recall(watchKey) === true
-  /** Null while this page takes no part in the turns. */
-  #seat: { readonly stand: AbortController; readonly left: Promise<void> } | null = null
-  /** What went wrong in this turn, in a sentence; empty if nothing did. */
-  #notice = ''
+function showGame(room: Room): void {
+  const [people, summary] = [observePeople(room), observeSummary(room)]
+  const [watch, again, restart] = [byId('watch', HTMLElement), byId('again', HTMLElement), byId('restart', HTMLElement)]
+  const question = byId('new-game', HTMLDialogElement)
+  /** Aborts when this page stops playing. Null while it watches. */
+  let seat: AbortController | null = null
+  /** What went wrong in this turn, as a sentence. */
+  let failure = ''
 
-  constructor(page: RoomPage) {
-    this.#page = page
-    this.#table = openTable(
-      page.room,
-      () => this.render(),
-      (error) => this.#fail(error),
-    )
-    this.#board = new Board(byId('board', HTMLElement), {
-      pick: (field) => this.#pick(field),
-      onShown: (before) => this.#tell(before),
-    })
-    this.#join.addEventListener('click', () => this.#setWatching(false))
-    this.#watch.addEventListener('click', () => this.#setWatching(true))
-    this.#again.addEventListener('click', () => this.#table.restart())
-    this.#connectRestart()
-    page.room.members.subscribe(() => this.render())
-    page.room.addEventListener('statuschange', () => this.render())
-    if (this.#isWatching) this.#chooseRole()
-    setInterval(() => this.#showTime(), tickEvery)
-    this.render()
-  }
+  const board = new Board(colored(byId('board', HTMLElement), colorOf(room.user)), {
+    nameOf: (user) => people.current.get(user)?.name ?? 'A player',
+    pick: (field) => table.pick(field),
+    onShown: () => say(''),
+  })
+  const table = openTable(
+    room,
+    () => queueMicrotask(draw),
+    (error) => say(`That did not work: ${messageOf(error)}.`),
+  )
+  const { game, turn, own } = table
 
-  render(): void {
-    const { room } = this.#page
-    this.#board.show(this.#table.game.current.match)
-    // Without a colour a player cannot move, and the others would wait for it.
-    if (!this.#isWatching && this.#color !== null) this.#sit()
-    const match = this.#board.shown
-    const part = this.#part
-    const { parties } = this.#table.turn.current
-    const players = playersOf(match, parties, room.members.current, (peerId) => this.#page.directory.show(peerId))
-    this.#list.render(players, isOver(match) || part === 'out')
-    const mayPick = ['picking', 'ready', 'away'].includes(part) && !isOver(this.#table.game.current.match)
-    this.#board.render(this.#color, this.#choice, mayPick)
-    const situation = { status: room.status, part, match, players }
-    const [title, hint] = this.#board.isPlaying ? ['Splash!', ''] : wordsFor(situation)
-    setText(byId('title', HTMLElement), title)
-    setText(byId('hint', HTMLElement), this.#notice || hint)
-    setText(
-      byId('turn-number', HTMLElement),
-      isOver(match) ? `After ${turnCount} turns` : `Turn ${match.turn + 1} of ${turnCount}`,
-    )
-    const isOut = part === 'out'
-    this.#join.hidden = isOut || !this.#isWatching
-    this.#watch.hidden = isOut || this.#isWatching
-    this.#again.hidden = isOut || this.#isWatching || !isOver(match)
-    this.#restart.hidden = isOut || this.#isWatching || isOver(match) || match.turn === 0
-    this.#showTime()
-  }
-
-  /** A match that others play, too, does not end by one slip of a finger. */
-  #connectRestart(): void {
-    const dialog = byId('new-game', HTMLDialogElement)
-    this.#restart.addEventListener('click', () => {
-      if (this.#table.turn.current.parties.length > 1) dialog.showModal()
-      else this.#table.restart()
-    })
-    byId('new-game-cancel', HTMLButtonElement).addEventListener('click', () => dialog.close())
-    byId('new-game-confirm', HTMLButtonElement).addEventListener('click', () => {
-      dialog.close()
-      this.#table.restart()
-    })
-  }
-
-  /** The others do not wait for this page any more. */
-  async leave(): Promise<void> {
-    this.#seat?.stand.abort()
-    await this.#seat?.left
-  }
-
-  #sit(): void {
-    if (this.#seat) return
-    const stand = new AbortController()
-    this.#seat = { stand, left: this.#table.sit(stand.signal) }
-  }
-
-  get #part(): Part {
-    const { own, ownState, game } = this.#table
-    const { status } = this.#page.room
-    if (status !== 'ready') return 'out'
-    if (!this.#seat) return this.#isWatching ? 'watching' : 'colorless'
-    if (!own.party || !game.isLoaded) return 'entering'
-    const state = ownState()
-    if (state === 'absent') return 'away'
-    // After a reload the page no longer knows its field.
-    return state === 'arrived' && (this.#choice !== null || !own.move) ? 'ready' : 'picking'
-  }
-
-  /** The field that this page has picked in the open turn. */
-  get #choice(): number | null {
-    const { own, game } = this.#table
-    return own.party && own.move && isOpen(own.move, game.current) ? own.move.field : null
-  }
-
-  get #color(): number | null {
-    return this.#page.directory.show(this.#page.room.peerId).color
-  }
-
-  #setWatching(isWatching: boolean): void {
-    this.#isWatching = isWatching
-    remember(watchKey, isWatching)
-    if (isWatching) {
-      void this.leave()
-      this.#seat = null
-    }
-    this.#chooseRole()
-    this.render()
+  function say(text: string): void {
+    failure = text
+    draw()
   }
 
   /** A spectator gives up its vote, so that the game goes on when its laptop sleeps. */
-  #chooseRole(): void {
-    // The choice stays in force without a quorum, which the status line shows. A tab in memory plays without a vote.
-    this.#page.room.setRole(this.#isWatching ? 'learner' : 'voter').catch(() => {})
+  function setWatching(isWatching: boolean): void {
+    // The choice stays in force without a majority, and a tab in memory has no vote anyway.
+    if (isWatching || recall('sessionStorage', watchKey)) room.setRole(isWatching ? 'learner' : 'voter').catch(() => {})
+    remember('sessionStorage', watchKey, isWatching)
+    seat?.abort()
+    seat = isWatching ? null : new AbortController()
+    if (seat) void table.sit(seat.signal)
+    setText(watch, isWatching ? 'Join in' : 'Watch instead')
+    draw()
   }
 
-  #pick(field: number): void {
-    this.#notice = ''
-    if (this.#color !== null) this.#table.pick({ color: this.#color, name: this.#page.self.name, field })
+  /** The field that this page has picked in the open turn. */
+  function choice(): number | null {
+    return own.party && own.move && isOpen(own.move, game.current) ? own.move.field : null
   }
 
-  #fail(error: unknown): void {
-    this.#notice = `That did not work: ${messageOf(error)}.`
-    this.render()
+  function partOf(): Part {
+    if (room.status !== 'ready' || !game.isLoaded) return 'out'
+    if (!seat) return 'watching'
+    if (!own.party) return summary.current.cause ? 'out' : 'entering'
+    const state = table.ownState()
+    if (state === 'absent' && choice() === null) return 'away'
+    // After a reload the page no longer knows its field.
+    return choice() !== null || (state === 'arrived' && !own.move) ? 'ready' : 'picking'
   }
 
-  #tell(before: Match): void {
-    const { seed, turn } = this.#board.shown
-    this.#notice = ''
-    if (seed !== before.seed) this.#page.log.add('A new game has begun')
-    else if (turn === before.turn + 1) this.#page.log.add(`Turn ${turn} was played`)
-    this.render()
+  function draw(): void {
+    board.show(game.current.match)
+    const [match, part] = [board.shown, partOf()]
+    const players = playersOf(match, turn.current.parties, people.current, room.user)
+    byId('players', HTMLElement).replaceChildren(...rowsOf(players, isOver(match) || part === 'out'))
+    board.render(choice(), ['picking', 'ready', 'away'].includes(part) && !isOver(game.current.match))
+    const [title, hint] = board.isPlaying ? ['Splash!', ''] : wordsFor({ part, match, players })
+    setText(byId('title', HTMLElement), title)
+    setText(byId('hint', HTMLElement), failure || hint)
+    const number = isOver(match) ? `After ${turnCount} turns` : `Turn ${match.turn + 1} of ${turnCount}`
+    setText(byId('turn-number', HTMLElement), number)
+    again.hidden = !seat || !isOver(match)
+    restart.hidden = !seat || isOver(match) || match.turn === 0
   }
 
-  /** It is only worth a look while a player is waited for. */
-  #showTime(): void {
-    const { endsAt, parties } = this.#table.turn.current
-    const isWaiting = endsAt !== null && this.#part !== 'out' && parties.some(({ state }) => state === 'due')
+  function drawTime(): void {
+    const { endsAt, parties, isLive } = turn.current
+    const isWaiting = endsAt !== null && isLive && parties.some(({ state }) => state === 'due')
     const seconds = Math.max(0, Math.ceil(((endsAt ?? 0) - performance.now()) / 1_000))
     setText(byId('time', HTMLElement), isWaiting ? `${seconds} s left` : '')
   }
+
+  onPress(watch, () => setWatching(seat !== null))
+  onPress(again, table.restart)
+  onPress(restart, () => question.showModal())
+  onPress(byId('new-game-cancel', HTMLElement), () => question.close())
+  onPress(byId('new-game-confirm', HTMLElement), () => {
+    question.close()
+    table.restart()
+  })
+  people.subscribe(() => board.redraw())
+  for (const source of [people, summary, room.observeStatus()]) source.subscribe(draw)
+  setInterval(drawTime, tickEvery)
+  setWatching(recall('sessionStorage', watchKey) === true)
 }
 
-function describe(name: string): string | null {
-  return ['reducer/splash/', 'reducer/splash/state/head'].includes(name) ? 'The game as it stood on this side' : null
-}
-
-let game: GamePage | null = null
-
-void openRoomPage({
-  rooms: 'splash/',
-  countsPeople: true,
-  show: (page) => {
-    game = new GamePage(page)
-    return () => game?.leave() ?? Promise.resolve()
-  },
-  render: () => game?.render(),
-  describe,
-  pause: 'The game waits for them.',
-})
+openRoomPage(showGame, { keyTitle: (key) => (key.startsWith('reducer/') ? 'the game' : undefined) })

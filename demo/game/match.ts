@@ -7,17 +7,15 @@ const integer = v.pipe(v.number(), v.integer(), v.minValue(0))
 const moveSchema = v.object({
   round: integer,
   turn: integer,
-  color: v.pipe(integer, v.minValue(1)),
-  name: v.pipe(v.string(), v.maxLength(40)),
   field: integer,
 })
 
-/** An order, with the match and the turn that it is meant for. */
+/** A field, with the match and the turn that it is meant for. */
 export type Move = v.InferOutput<typeof moveSchema>
 /** `round` counts the matches of the room. */
 export type State = { readonly round: number; readonly match: Match }
-/** The moves of a turn, or the wish for a new match after that round. */
-export type Action = { readonly moves: readonly Move[] } | { readonly after: number }
+/** The moves of a turn with their users, or the wish for a new match after that round. */
+export type Action = { readonly moves: readonly (readonly [string, Move])[] } | { readonly after: number }
 
 export function isOpen(move: Move, { round, match }: State): boolean {
   return move.round === round && move.turn === match.turn && !isOver(match)
@@ -33,9 +31,9 @@ export const rules: Rules<State, Action> = {
       const seed = (match.seed + 1 + Math.floor(random() * (seedCount - 1))) % seedCount
       return { round: round + 1, match: newMatch(seed) }
     }
-    const moves = action.moves.filter((move) => v.is(moveSchema, move) && isOpen(move, state))
+    const moves = action.moves.filter(([, move]) => v.is(moveSchema, move) && isOpen(move, state))
     if (moves.length === 0) throw new Error('That turn was played already')
-    const orders = moves.map(({ color, name, field }) => ({ color, name, field }))
+    const orders = moves.map(([user, { field }]) => ({ user, field }))
     return { round, match: play(match, orders) }
   },
 }

@@ -1,7 +1,9 @@
 /** Draws the fields of the board, and plays a turn as an animation. */
-import { el } from '../frame/dom.js'
-import { paint } from '../frame/person.js'
+import { colorOf } from '../../src/app/index.js'
+import { colored, el } from '../frame/dom.js'
 import { clashesOf, isOver, leadersOf, type Match, type Order, rocksOf, splashOf, width } from './rules.js'
+
+export type NameOf = (user: string) => string
 
 /** The drops of all players fall for so long, ms: time enough to see which fields they have picked. */
 const fallFor = 700
@@ -24,52 +26,57 @@ const runOff: Keyframe[] = [
   { transform: 'scaleY(0)', opacity: 0.5 },
 ]
 
-export function draw(buttons: readonly HTMLElement[], match: Match): void {
-  const { seed, fields, names } = match
+export function draw(buttons: readonly HTMLElement[], match: Match, nameOf: NameOf): void {
+  const { seed, fields } = match
   const rocks = rocksOf(seed)
   const winners = isOver(match) ? leadersOf(match) : []
   buttons.forEach((button, field) => {
-    const color = fields[field] ?? 0
+    const user = fields[field] ?? ''
     const isRock = rocks.includes(field)
-    button.replaceChildren(...(color > 0 ? [createPaint(match, field)] : []))
+    button.replaceChildren(...(user ? [createPaint(user, nameOf(user))] : []))
     button.classList.toggle('rock', isRock)
-    button.classList.toggle('won', winners.includes(color))
+    button.classList.toggle('won', winners.includes(user))
     const place = `Row ${Math.floor(field / width) + 1}, column ${(field % width) + 1}`
-    button.ariaLabel = `${place}: ${isRock ? 'rock' : (names[color] ?? 'free')}`
+    button.ariaLabel = `${place}: ${isRock ? 'rock' : user ? nameOf(user) : 'free'}`
   })
 }
 
 /** Resolves when the turn after `before` has been played to its end. */
-export async function playTurn(buttons: readonly HTMLElement[], before: Match, match: Match): Promise<void> {
+export async function playTurn(
+  buttons: readonly HTMLElement[],
+  before: Match,
+  match: Match,
+  nameOf: NameOf,
+): Promise<void> {
   const { seed, last } = match
-  const falling = last.map(async ({ color, field }) => {
-    const drop = createColored('drop', color)
+  const falling = last.map(async ({ user, field }) => {
+    const drop = createColored('drop', user)
     buttons[field]?.append(drop)
     await drop.animate(fall, fallFor).finished
   })
   await Promise.all(falling)
-  draw(buttons, match)
+  draw(buttons, match, nameOf)
   const clashes = clashesOf(seed, last)
   const running = buttons.flatMap((button, field) => {
     const reached = last.filter((order) => splashOf(seed, order.field).includes(field))
     if (clashes.has(field)) return clash(button, reached)
-    return reached.map((order) => spread(button, before.fields[field] ?? 0, order.field - field))
+    return reached.map((order) => spread(button, before.fields[field] ?? '', order.field - field))
   })
   await Promise.all(running)
-  draw(buttons, match)
+  draw(buttons, match, nameOf)
 }
 
 /** The paint of several players meets: each has a stripe, and all of it runs off. */
 async function clash(button: HTMLElement, orders: readonly Order[]): Promise<void> {
-  const stripes = el('i', { class: 'clash' }, ...orders.map(({ color }) => createColored('stripe', color)))
+  const stripes = el('i', { class: 'clash' }, ...orders.map(({ user }) => createColored('stripe', user)))
   button.append(stripes)
   await stripes.animate(runOff, runOffFor).finished
 }
 
 /** The new paint comes over the old one, from the field where the drop fell: `from` it are so many fields to there. */
-async function spread(button: HTMLElement, old: number, from: number): Promise<void> {
+async function spread(button: HTMLElement, old: string, from: number): Promise<void> {
   const fresh = button.firstElementChild
-  if (old > 0) button.prepend(createColored('paint', old))
+  if (old) button.prepend(createColored('paint', old))
   const [x, y] = [Math.sign(from % width), Math.sign(Math.trunc(from / width))]
   const start = { transform: `translate(${50 * x}%, ${50 * y}%) scale(0)` }
   await fresh?.animate([start, { transform: 'none' }], {
@@ -80,25 +87,13 @@ async function spread(button: HTMLElement, old: number, from: number): Promise<v
   }).finished
 }
 
-/** The paint of neighbouring fields of one colour runs together: it covers the gap to them, and has no round corner there. */
-function createPaint({ fields }: Match, field: number): HTMLElement {
-  const color = fields[field] ?? 0
-  const column = field % width
-  const left = column > 0 && fields[field - 1] === color
-  const right = column < width - 1 && fields[field + 1] === color
-  const above = fields[field - width] === color
-  const below = fields[field + width] === color
-  const element = createColored('paint', color)
-  element.classList.toggle('right', right)
-  element.classList.toggle('below', below)
-  element.classList.toggle('corner', right && below && fields[field + width + 1] === color)
-  const corners = [above || left, above || right, below || right, below || left]
-  element.style.borderRadius = corners.map((isJoined) => (isJoined ? '0' : 'var(--round)')).join(' ')
+/** Two people can have one colour, so the paint also has its player's initials. */
+function createPaint(user: string, name: string): HTMLElement {
+  const element = createColored('paint', user)
+  element.dataset['initials'] = name.split(' ', 2).reduce((initials, [letter = '']) => initials + letter, '')
   return element
 }
 
-function createColored(name: string, color: number): HTMLElement {
-  const element = el('i', { class: name })
-  paint(element, color)
-  return element
+function createColored(name: string, user: string): HTMLElement {
+  return colored(el('i', { class: name }), colorOf(user))
 }

@@ -1,66 +1,60 @@
-/** The players with their fields, and what each of them is doing in the open turn. */
-import { el, setText } from '../frame/dom.js'
-import { paint } from '../frame/person.js'
-import type { Player, PlayerState } from './roster.js'
+/** The players of a match, with their fields and what each is doing in the open turn. */
+import { colorOf, type People } from '../../src/app/index.js'
+import type { BarrierView } from '../../src/index.js'
+import { chip, colored, el } from '../frame/dom.js'
+import { type Match, scoresOf } from './rules.js'
 
-const words: Readonly<Record<PlayerState, string>> = {
+const words = {
   next: 'from next turn',
   due: 'picking',
   arrived: 'ready',
   absent: 'missed a turn',
+  /** The turn waits for her, and she is out of reach. */
   lost: 'out of reach',
+  /** She plays no longer, or has left, and her paint is still there. */
   watching: 'watching',
   gone: 'gone',
 }
 
+export interface Player {
+  readonly user: string
+  readonly name: string
+  readonly you: boolean
+  readonly state: keyof typeof words
+  readonly fields: number
+}
+
+type Party = Pick<BarrierView['parties'][number], 'user' | 'state'>
+
 /** Fields of a full bar, until a player has more: the first few do not make a long one. */
 const fullBar = 10
 
-export class PlayerList {
-  readonly #element: HTMLElement
-  readonly #rows = new Map<number | null, Row>()
-
-  constructor(element: HTMLElement) {
-    this.#element = element
-  }
-
-  /** `isIdle`: no turn is open for this page, so that the states say nothing. */
-  render(players: readonly Player[], isIdle: boolean): void {
-    const most = Math.max(fullBar, ...players.map(({ fields }) => fields))
-    for (const [color, row] of this.#rows) {
-      if (players.some((player) => player.color === color)) continue
-      row.element.remove()
-      this.#rows.delete(color)
-    }
-    for (const player of players) {
-      const row = this.#rows.get(player.color) ?? new Row()
-      this.#rows.set(player.color, row)
-      row.render(player, most, isIdle)
-    }
-    const elements = players.flatMap(({ color }) => this.#rows.get(color)?.element ?? [])
-    if (elements.some((element, index) => this.#element.children[index] !== element)) {
-      this.#element.replaceChildren(...elements)
-    }
-  }
+/** The parties of the barrier and the users with paint, in an order that no turn changes. `self` is this page's user. */
+export function playersOf(match: Match, parties: readonly Party[], people: People, self: string): Player[] {
+  const scores = scoresOf(match)
+  return [...new Set([...parties.map(({ user }) => user), ...scores.keys()])].sort().map((user) => {
+    const { name = 'A player', isHere = false } = people.get(user) ?? {}
+    const state = parties.find((party) => party.user === user)?.state ?? (isHere ? 'watching' : 'gone')
+    const fields = scores.get(user) ?? 0
+    return { user, name, you: user === self, state: state === 'due' && !isHere ? 'lost' : state, fields }
+  })
 }
 
-class Row {
-  readonly #name = el('span', { class: 'chip-name' })
-  readonly #you = el('span', { class: 'you', text: 'you' })
-  readonly #state = el('span', { class: 'player-state' })
-  readonly #bar = el('span', { class: 'player-bar' })
-  readonly #fields = el('b', { class: 'player-fields' })
-  readonly #who = el('span', { class: 'player-who' }, this.#name, this.#you)
-  readonly element = el('li', { class: 'player' }, this.#who, this.#state, this.#fields, this.#bar)
-
-  render({ color, name, you, state, fields }: Player, most: number, isIdle: boolean): void {
-    paint(this.element, color)
-    this.element.dataset['state'] = isIdle ? 'idle' : state
-    this.element.dataset['testid'] = `player-${color}`
-    setText(this.#name, name)
-    this.#you.hidden = !you
-    setText(this.#state, isIdle ? '' : words[state])
-    this.#bar.style.setProperty('--share', String(fields / most))
-    setText(this.#fields, String(fields))
-  }
+/** `isIdle`: no turn is open for this page, so the states say nothing. */
+export function rowsOf(players: readonly Player[], isIdle: boolean): HTMLElement[] {
+  const most = Math.max(fullBar, ...players.map(({ fields }) => fields))
+  return players.map(({ user, name, you, state, fields }) => {
+    const bar = colored(el('span', { class: 'player-bar' }), colorOf(user))
+    bar.style.setProperty('--share', String(fields / most))
+    const row = el(
+      'li',
+      { class: 'player', testid: 'player' },
+      chip(you ? `${name} (you)` : name, colorOf(user)),
+      el('span', { class: 'player-state', text: isIdle ? '' : words[state] }),
+      el('b', { class: 'player-fields', testid: 'score', text: String(fields) }),
+      bar,
+    )
+    row.dataset['state'] = isIdle ? 'idle' : state
+    return row
+  })
 }

@@ -13,14 +13,14 @@ import {
   width,
 } from './rules.js'
 
-const order = (color: number, field: number): Order => ({ color, field, name: `Player ${color}` })
+const order = (user: string, field: number): Order => ({ user, field })
 const middle = 3 * width + 3
 const right = middle + 1
 
 describe('a turn', () => {
   test('paints the field and those beside it', () => {
-    const match = play(newMatch(0), [order(1, middle)])
-    const painted = match.fields.flatMap((color, field) => (color === 1 ? [field] : []))
+    const match = play(newMatch(0), [order('ann', middle)])
+    const painted = match.fields.flatMap((user, field) => (user === 'ann' ? [field] : []))
     expect(painted).toEqual([middle - width, middle - 1, middle, middle + 1, middle + width])
     expect(match.turn).toBe(1)
   })
@@ -28,27 +28,27 @@ describe('a turn', () => {
   test('paints no rock, and does not reach round the edge of the board', () => {
     const [rock = 0] = rocksOf(0)
     expect(splashOf(0, rock + 1)).not.toContain(rock)
-    expect(play(newMatch(0), [order(1, rock)]).fields).toEqual(newMatch(0).fields)
+    expect(play(newMatch(0), [order('ann', rock)]).fields).toEqual(newMatch(0).fields)
     expect(splashOf(0, right + 2)).toEqual([right + 2, right + 1, right + 2 - width, right + 2 + width])
   })
 
   test('leaves a field as it was where the paint of two players meets', () => {
-    const before = play(newMatch(0), [order(3, middle)])
-    const after = play(before, [order(1, middle), order(2, right)])
-    expect(after.fields[middle]).toBe(3)
-    expect(after.fields[right]).toBe(3)
-    expect(after.fields[middle + width]).toBe(1)
-    expect(after.fields[right + 1]).toBe(2)
+    const before = play(newMatch(0), [order('cem', middle)])
+    const after = play(before, [order('ann', middle), order('ben', right)])
+    expect(after.fields[middle]).toBe('cem')
+    expect(after.fields[right]).toBe('cem')
+    expect(after.fields[middle + width]).toBe('ann')
+    expect(after.fields[right + 1]).toBe('ben')
   })
 
   test('is the same in whichever order the players have moved', () => {
-    const orders = [order(1, 0), order(2, 1), order(3, 48), order(4, middle)]
-    expect(play(newMatch(5), orders)).toEqual(play(newMatch(5), [...orders].reverse()))
+    const orders = [order('ann', 0), order('ben', 1), order('cem', 48), order('dan', middle)]
+    expect(play(newMatch(5), orders).fields).toEqual(play(newMatch(5), [...orders].reverse()).fields)
   })
 
-  test('takes the last order of a colour, and none from outside the board', () => {
-    const match = play(newMatch(0), [order(1, 0), order(1, 48), order(2, 49), order(3, -1), order(4, 0.5)])
-    expect(match.last).toEqual([order(1, 48)])
+  test('takes no order from outside the board', () => {
+    const match = play(newMatch(0), [order('ann', 48), order('ben', 49), order('cem', -1), order('dan', 0.5)])
+    expect(match.last).toEqual([order('ann', 48)])
   })
 })
 
@@ -56,19 +56,19 @@ test('the most fields win, and nothing is painted after the last turn', () => {
   let match = newMatch(3)
   for (let turn = 0; turn < turnCount; turn += 1) {
     expect(isOver(match)).toBe(false)
-    match = play(match, [order(1, 0), order(2, middle)])
+    match = play(match, [order('ann', 0), order('ben', middle)])
   }
   expect(isOver(match)).toBe(true)
   expect([...scoresOf(match)].sort()).toEqual([
-    [1, 3],
-    [2, 5],
+    ['ann', 3],
+    ['ben', 5],
   ])
-  expect(leadersOf(match)).toEqual([2])
-  expect(play(match, [order(1, 48)])).toBe(match)
+  expect(leadersOf(match)).toEqual(['ben'])
+  expect(play(match, [order('ann', 48)])).toBe(match)
 })
 
 test('a draw has several leaders, an empty board none', () => {
-  expect(leadersOf(play(newMatch(0), [order(2, 0), order(1, 48)]))).toEqual([2, 1])
+  expect(leadersOf(play(newMatch(0), [order('ben', 0), order('ann', 48)]))).toEqual(['ben', 'ann'])
   expect(leadersOf(newMatch(0))).toEqual([])
 })
 

@@ -11,9 +11,8 @@ export const turnCount = 12
 
 /** What a player does in a turn. */
 export type Order = {
-  /** The player's colour, from 1. A player that comes instead of another one takes over its colour and its fields. */
-  readonly color: number
-  readonly name: string
+  /** The player's `room.user`. Her paint stays hers while she is away. */
+  readonly user: string
   readonly field: number
 }
 
@@ -22,10 +21,8 @@ export type Match = {
   readonly seed: number
   /** Turns that have been played. */
   readonly turn: number
-  /** The colour of each field, row by row; 0: no paint yet. */
-  readonly fields: readonly number[]
-  /** The last name that played each colour. */
-  readonly names: Readonly<Record<string, string>>
+  /** The user whose paint each field has, row by row. Empty for a field without paint. */
+  readonly fields: readonly string[]
   /** The orders of the last turn, so that a page can show how it went. */
   readonly last: readonly Order[]
 }
@@ -41,7 +38,7 @@ const rockPlaces = [
 export const seedCount = rockPlaces.length ** 2
 
 export function newMatch(seed: number): Match {
-  return { seed, turn: 0, fields: Array.from({ length: width * width }, () => 0), names: {}, last: [] }
+  return { seed, turn: 0, fields: Array.from({ length: width * width }, () => ''), last: [] }
 }
 
 /** The same seen from each side: two quarters have a rock by the seed, and the ones across from them mirror it. */
@@ -74,36 +71,34 @@ export function clashesOf(seed: number, orders: readonly Order[]): ReadonlySet<n
   return new Set(reached.filter((field, index) => reached.indexOf(field) !== index))
 }
 
-/** Plays a turn. The last of several orders of one colour counts; one that no player can give does not. */
+/** Plays a turn, with at most one order of each player. An order for a rock, or for no field, does not count. */
 export function play(match: Match, given: readonly Order[]): Match {
   const { seed, turn } = match
   if (isOver(match)) return match
   const rocks = rocksOf(seed)
-  const valid = given.filter(({ field }) => field in match.fields && !rocks.includes(field))
-  const orders = [...new Map(valid.map((order) => [order.color, order])).values()].sort((a, b) => a.color - b.color)
+  const orders = given.filter(({ field }) => field in match.fields && !rocks.includes(field))
   const clashes = clashesOf(seed, orders)
   const fields = [...match.fields]
-  for (const { color, field } of orders) {
-    for (const each of splashOf(seed, field)) if (!clashes.has(each)) fields[each] = color
+  for (const { user, field } of orders) {
+    for (const each of splashOf(seed, field)) if (!clashes.has(each)) fields[each] = user
   }
-  const names = { ...match.names, ...Object.fromEntries(orders.map(({ color, name }) => [color, name])) }
-  return { seed, turn: turn + 1, fields, names, last: orders }
+  return { seed, turn: turn + 1, fields, last: orders }
 }
 
 export function isOver({ turn }: Match): boolean {
   return turn >= turnCount
 }
 
-/** The number of fields of each colour that has any. */
-export function scoresOf({ fields }: Match): ReadonlyMap<number, number> {
-  const scores = new Map<number, number>()
-  for (const color of fields) if (color > 0) scores.set(color, (scores.get(color) ?? 0) + 1)
+/** The number of fields of each user that has any. */
+export function scoresOf({ fields }: Match): ReadonlyMap<string, number> {
+  const scores = new Map<string, number>()
+  for (const user of fields) if (user) scores.set(user, (scores.get(user) ?? 0) + 1)
   return scores
 }
 
-/** The colours with the most fields: several after a draw. */
-export function leadersOf(match: Match): readonly number[] {
+/** The users with the most fields: several after a draw. */
+export function leadersOf(match: Match): readonly string[] {
   const scores = scoresOf(match)
   const most = Math.max(...scores.values())
-  return [...scores].filter(([, score]) => score === most).map(([color]) => color)
+  return [...scores].filter(([, score]) => score === most).map(([user]) => user)
 }

@@ -2,7 +2,6 @@
 import type { Party, Room } from '../../src/index.js'
 import { ActionRefusedError, replicate } from '../../src/reducer/index.js'
 import { nextEvent } from '../frame/dom.js'
-import type { Person } from '../frame/person.js'
 import { type Action, type Move, rules } from './match.js'
 
 /** A turn ends so long after its first move, ms: time to think, and not too long to wait for a player that has gone. */
@@ -10,10 +9,10 @@ const turnFor = 20_000
 
 export type Table = ReturnType<typeof openTable>
 
-export function openTable(room: Room<Person>, onChange: () => void, onError: (error: unknown) => void) {
+export function openTable(room: Room, onChange: () => void, onError: (error: unknown) => void) {
   const game = replicate(room, 'splash', rules)
   // One party is enough, since a player may be alone. All that are there are waited for.
-  const barrier = room.barrier<Move>('splash', { parties: 1, count: 'users', lasting: true, timeout: turnFor })
+  const barrier = room.barrier<Move>('splash', { parties: 1, lasting: true, timeout: turnFor })
   const turn = barrier.observe()
   const own = { party: null as Party<undefined, Move> | null, move: null as Move | null }
   /** This page's last call, and the match that it is meant for. */
@@ -21,7 +20,7 @@ export function openTable(room: Room<Person>, onChange: () => void, onError: (er
 
   const dispatch = (action: Action): void =>
     void game.dispatch(action).catch((error) => error instanceof ActionRefusedError || onError(error))
-  const playTurns = () => turn.subscribe(({ last }) => last && dispatch({ moves: [...last.values.values()] }))
+  const playTurns = () => turn.subscribe(({ last }) => last && dispatch({ moves: [...last.values] }))
   const ownState = () => turn.current.parties.find(({ user }) => user === room.user)?.state
   game.loaded.then(playTurns, onError)
   // A move from before a reload still counts. Only a call's signal can take it back.
@@ -50,9 +49,9 @@ export function openTable(room: Room<Person>, onChange: () => void, onError: (er
   }
 
   /** Picks a field, also in place of another one. The turn ends when all have picked one. */
-  function pick(order: Omit<Move, 'round' | 'turn'>): void {
+  function pick(field: number): void {
     const { round, match } = game.current
-    own.move = { ...order, round, turn: match.turn }
+    own.move = { field, round, turn: match.turn }
     arrive(own.move)
     onChange()
   }

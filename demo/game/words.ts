@@ -1,16 +1,14 @@
 /** What the page says above the board: how the game stands, and what the person can do next. */
-import type { RoomStatus } from '../../src/index.js'
-import type { Player } from './roster.js'
+import type { Player } from './players.js'
 import { isOver, leadersOf, type Match, rocksOf, scoresOf, turnCount } from './rules.js'
 
 /**
- * What this page is to the game. `out`: not in the room, or the room has no majority. `colorless`: it wants to play, and no colour is free yet.
+ * What this page is to the game. `out`: not in the room, or the room has no majority.
  * `entering`: it is in from the next turn. `away`: it has missed a turn, and the others do not wait for it until it picks a field.
  */
-export type Part = 'out' | 'watching' | 'colorless' | 'entering' | 'picking' | 'ready' | 'away'
+export type Part = 'out' | 'watching' | 'entering' | 'picking' | 'ready' | 'away'
 
 export interface Situation {
-  readonly status: RoomStatus
   readonly part: Part
   readonly match: Match
   readonly players: readonly Player[]
@@ -18,31 +16,21 @@ export interface Situation {
 
 type Words = readonly [title: string, hint: string]
 
-const outWords: Readonly<Record<RoomStatus, Words>> = {
-  joining: ['Looking for the game…', ''],
-  ready: ['You are out of the game', 'Press “Come back” above.'],
-  'no-quorum': ['The game waits', 'It goes on when most players are back.'],
-  suspended: ['Coming back to the game…', ''],
-  failed: ['You are out of the game', 'Press “Reload” above.'],
-  left: ['You are out of the game', 'Press “Come back” above.'],
-}
-
-export function wordsFor({ status, part, match, players }: Situation): Words {
-  if (part === 'out') return outWords[status]
+export function wordsFor({ part, match, players }: Situation): Words {
   if (isOver(match)) return resultOf(match, players)
+  if (part === 'out') return ['The game waits', 'The bar above says why.']
   const others = players.filter(({ you, state }) => !you && state !== 'gone' && state !== 'watching')
   const missing = others.filter(({ state }) => state === 'due' || state === 'lost')
   const waitedFor = missing.length > 0 ? `Waiting for ${countOf(missing)}.` : ''
   switch (part) {
     case 'watching':
       return ['You are watching', waitedFor]
-    case 'colorless':
-      return ['Waiting for a colour', 'Twelve can play at once.']
     case 'entering':
       return ['You are in from the next turn', waitedFor]
     case 'away':
       return ['You missed a turn', 'Pick a field to go on.']
     case 'ready':
+      if (missing.length === 0) return ['Sending your move…', '']
       return [`Waiting for ${countOf(missing)}`, waitHint(missing)]
     case 'picking':
       return ['Pick a field', hintFor(match, others, missing)]
@@ -66,7 +54,7 @@ function hintFor({ turn }: Match, others: readonly Player[], missing: readonly P
 
 function resultOf(match: Match, players: readonly Player[]): Words {
   const leaders = leadersOf(match)
-  const winners = players.filter(({ color }) => color !== null && leaders.includes(color))
+  const winners = players.filter(({ user }) => leaders.includes(user))
   const [winner] = winners
   if (!winner) return ['The game is over', '']
   const all = match.fields.length - rocksOf(match.seed).length

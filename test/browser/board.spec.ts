@@ -1,14 +1,14 @@
-import type { BrowserContext, Page } from '@playwright/test'
-import { enter, expect, smallTargets, test } from './demo.js'
+import type { Page } from '@playwright/test'
+import { enter, expect, expectFitsPhone, phone, summaryOf, test } from './demo.js'
 
-test.use({ place: 'board', contextOptions: { reducedMotion: 'reduce' } })
+test.use({ place: 'board' })
 
-/** Each item as its text, after an x if it is done. */
+/** Each item that is not deleted as its text, after an x if it is done. */
 function itemsOf(page: Page): Promise<string[]> {
-  return page.getByTestId('item').evaluateAll((items) =>
+  return page.locator('.item:not(.deleted)').evaluateAll((items) =>
     items.map((item) => {
-      const isDone = item.querySelector<HTMLInputElement>('[data-testid=tick]')?.checked
-      return `${isDone ? 'x ' : ''}${item.querySelector('textarea')?.value}`
+      const [tick, text] = item.querySelectorAll('input')
+      return `${tick?.checked ? 'x ' : ''}${text?.value}`
     }),
   )
 }
@@ -24,92 +24,53 @@ async function add(page: Page, text: string): Promise<void> {
   await page.getByTestId('add').press('Enter')
 }
 
-/** A tab that reaches no other peer, and so has no room to be ready for. */
-async function openOffline(context: BrowserContext, demo: string): Promise<Page> {
-  const page = await context.newPage()
-  await page.goto(demo)
-  await expect(page.getByTestId('offline')).toBeChecked()
-  await page.getByTestId('item').first().waitFor({ timeout: 60_000 })
-  return page
-}
-
-test('two browsers edit one board offline, one of them closes all tabs: together again both have everything, and a conflict to decide', async ({
-  browser,
-  context,
+test('two browsers share a board: a double click deletes one item, Undo overwrites nothing, and offline work merges', async ({
   demo,
+  device,
 }) => {
-  const phone = await browser.newContext({ viewport: { width: 390, height: 844 }, reducedMotion: 'reduce' })
-  const first = await enter(await context.newPage(), demo)
-  const b = await enter(await phone.newPage(), demo)
-  for (const text of ['Milk', 'Bread', 'Pack']) await add(first, text)
-  await expectItems([first, b], ['Milk', 'Bread', 'Pack'])
-  await textOf(first, 2).focus()
-  await expect(b.getByTestId('people')).toHaveText([
-    '',
-    '',
-    (await first.locator('#me .chip-name').textContent()) ?? '',
-  ])
+  const ann = await enter(await device(), demo)
+  const ben = await enter(await device(phone), ann.url())
+  for (const text of ['Milk', 'Bread', 'Pack']) await add(ann, text)
+  await expectItems([ann, ben], ['Milk', 'Bread', 'Pack'])
 
-  for (const page of [first, b]) await page.getByTestId('offline').check()
-  await textOf(first, 0).fill('Oat milk')
-  await add(first, 'Water the plants')
-  await first.close({ runBeforeUnload: true })
-  await textOf(b, 0).fill('Soy milk')
-  await b.getByTestId('tick').nth(1).check()
-  await b.getByTestId('grip').nth(2).press('ArrowUp')
-  const a = await openOffline(context, demo)
-  await expectItems([a], ['Oat milk', 'Bread', 'Pack', 'Water the plants'])
-  await expectItems([b], ['Soy milk', 'Pack', 'x Bread'])
+  await textOf(ben, 1).press('End')
+  await ben.keyboard.type(' and')
+  await ann.getByTestId('remove').nth(1).dblclick()
+  await expectItems([ann, ben], ['Milk', 'Pack'])
+  await expectFitsPhone(ben)
+  await ben.keyboard.type(' jam')
+  await expect(textOf(ann, 1)).toHaveValue('Bread and jam')
+  await ann.getByTestId('undo').nth(1).dblclick()
+  await expectItems([ann, ben], ['Milk', 'Bread and jam', 'Pack'])
+  // His caret stays while his item moves.
+  await ann.getByTestId('raise').nth(1).dblclick()
+  await expectItems([ann, ben], ['Bread and jam', 'Milk', 'Pack'])
+  await ben.keyboard.type('!\n')
+  await expectItems([ann, ben], ['Bread and jam!', 'Milk', 'Pack'])
 
-  for (const page of [a, b]) await page.getByTestId('offline').uncheck()
-  await expectItems([a, b], ['Soy milk', 'Pack', 'x Bread', 'Water the plants'])
-  for (const page of [a, b]) {
-    await expect(page.getByTestId('conflict').first()).toContainText('Oat milk')
-    await expect(page.getByTestId('conflict').first()).toContainText('Soy milk')
-  }
-  expect(await smallTargets(b)).toEqual([])
-  expect(await b.evaluate(() => document.documentElement.scrollWidth)).toBe(390)
-  await b.getByTestId('keep').nth(1).click()
-  await expectItems([a, b], ['Oat milk', 'Pack', 'x Bread', 'Water the plants'])
-  for (const page of [a, b]) await expect(page.getByTestId('conflict').first()).toBeHidden()
-  await phone.close()
-})
+  await add(ann, 'x'.repeat(70_000))
+  await expect(ann.getByTestId('failure')).toContainText(/65,?536/)
+  expect(await ann.getByTestId('add').inputValue()).toHaveLength(70_000)
 
-test('two tabs: what a person types stays while the other tab writes, moves and deletes', async ({ context, demo }) => {
-  const a = await enter(await context.newPage(), demo)
-  const b = await enter(await context.newPage(), demo)
-  for (const text of ['One', 'Two', 'Three']) await add(a, text)
-  await expectItems([b], ['One', 'Two', 'Three'])
-  const [box, target] = [
-    await a.getByTestId('grip').nth(2).boundingBox(),
-    await a.getByTestId('item').first().boundingBox(),
-  ]
-  if (!box || !target) throw new Error('no item')
-  await textOf(b, 1).click()
-  await b.keyboard.press('End')
-  await b.keyboard.type(' and')
-  await a.mouse.move(box.x + 5, box.y + 5)
-  await a.mouse.down()
-  await a.mouse.move(target.x + 5, target.y + 5, { steps: 5 })
-  await a.mouse.up()
-  await expectItems([a, b], ['Three', 'One', 'Two and'])
-  await textOf(a, 2).fill('The two and')
-  await expectItems([b], ['Three', 'One', 'The two and'])
-  await b.keyboard.type(' a half')
-  await expectItems([a, b], ['Three', 'One', 'The two and a half'])
+  for (const page of [ann, ben]) await expect(summaryOf(page)).toHaveText('Saved')
+  for (const page of [ann, ben]) await page.getByTestId('offline').check()
+  await textOf(ann, 1).fill('Oat milk')
+  await add(ann, 'Water the plants')
+  await textOf(ben, 1).fill('Soy milk')
+  await ben.getByTestId('tick').nth(2).check()
+  for (const page of [ann, ben]) await expect(summaryOf(page)).toHaveText('Only on this device · You are offline')
+  await ann.reload()
+  await expectItems([ann], ['Bread and jam!', 'Oat milk', 'Pack', 'Water the plants'])
+  await ann.getByTestId('offline').uncheck()
+  await expect(summaryOf(ann)).toHaveText('Saved')
+  await ben.getByTestId('offline').uncheck()
+  await expectItems([ann, ben], ['Bread and jam!', 'Oat milk', 'x Pack', 'Water the plants'])
 
-  await a.getByTestId('remove').nth(2).click()
-  await expectItems([a], ['Three', 'One'])
-  await expect(b.getByTestId('gone').nth(2)).toBeVisible()
-  await b.keyboard.type('!')
-  await expectItems([a, b], ['Three', 'One', 'The two and a half!'])
-  await a.getByTestId('remove').nth(0).click()
-  await expectItems([b], ['One', 'The two and a half!'])
-  await a.getByTestId('undo').click()
-  await expectItems([a, b], ['Three', 'One', 'The two and a half!'])
-
-  await a.getByTestId('offline').check()
-  await expect(b.getByTestId('offline')).toBeChecked()
-  await textOf(b, 0).fill('Still together')
-  await expectItems([a], ['Still together', 'One', 'The two and a half!'])
+  // Both sides of the conflict outlast a deletion and its undo.
+  await expect(ben.getByRole('definition')).toHaveText(['Oat milk', 'Soy milk'])
+  await ann.getByTestId('remove').nth(1).click()
+  await expectItems([ben], ['Bread and jam!', 'x Pack', 'Water the plants'])
+  await ann.getByTestId('undo').nth(1).click()
+  await ben.getByRole('button', { name: 'Use the unsaved value' }).click()
+  await expectItems([ann, ben], ['Bread and jam!', 'Soy milk', 'x Pack', 'Water the plants'])
 })

@@ -7,11 +7,11 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import type { Browser, BrowserContextOptions, Page } from '@playwright/test'
+import type { Browser, Page } from '@playwright/test'
 import send from 'send'
 import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
 import { root } from '../../scripts/tree.js'
-import { test as base, enter, expect, play, smallTargets } from './demo.js'
+import { test as base, enter, expect, expectFitsPhone, play, phone as small } from './demo.js'
 import { expectPaired, expectStep, film, invite, openInvitation, pair, paste, shownCode } from './demo-pairing.js'
 import { onlyInAll } from './kit.js'
 
@@ -25,13 +25,11 @@ interface Host {
 
 interface Fixtures {
   host: Host
-  /** Opens a page with storage of its own. */
-  device(options?: BrowserContextOptions): Promise<Page>
   /** A browser whose camera shows `file`. */
   filming: { readonly browser: Browser; readonly file: string }
 }
 
-const phone = { viewport: { width: 390, height: 664 }, deviceScaleFactor: 2, hasTouch: true }
+const phone = { ...small, deviceScaleFactor: 2 }
 
 const test = base.extend<Fixtures, { site: string }>({
   site: [
@@ -56,15 +54,6 @@ const test = base.extend<Fixtures, { site: string }>({
     await use({ url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/apps/demo/`, missed, stop })
     stop()
   },
-  device: async ({ browser }, use) => {
-    const pages: Page[] = []
-    await use(async (options) => {
-      const page = await browser.newPage({ reducedMotion: 'reduce', ...options })
-      pages.push(page)
-      return page
-    })
-    for (const page of pages) await page.close()
-  },
   filming: async ({ playwright }, use, testInfo) => {
     const file = testInfo.outputPath('camera.y4m')
     const args = [...chromiumArgs, '--use-fake-device-for-media-stream', `--use-file-for-fake-video-capture=${file}`]
@@ -76,8 +65,7 @@ const test = base.extend<Fixtures, { site: string }>({
 
 const problemOf = (page: Page) => page.getByTestId('pairing-problem')
 const expectMembers = async (pages: readonly Page[]) => {
-  for (const page of pages)
-    await expect(page.locator('#status-text')).toHaveText(`${pages.length} members, all connected`)
+  for (const page of pages) await expect(page.getByTestId('member').getByText('WebRTC')).toHaveCount(pages.length - 1)
 }
 
 /** Opens the start page and waits until the service worker has stored the demo. */
@@ -103,31 +91,20 @@ test(
         'A to-do board': 'board',
       })) {
         await page.getByRole('link', { name }).click()
-        await expect(page).toHaveURL(`${host.url}${file}.html`)
         await expect(page.getByTestId('status')).toHaveText('ready')
-        await page.getByTestId('copy-link').click()
-        await expect(page.locator('#share')).toContainText('Pair a device', { useInnerText: true })
-        expect(await page.locator('body').innerText()).not.toMatch(/signaling|npm start/i)
-        await page.keyboard.press('Escape')
+        expect(page.url()).toContain(`${host.url}${file}.html#invite=`)
+        expect(await page.locator('body').innerText()).not.toMatch(/server|npm start|view-only/i)
         await page.getByRole('link', { name: 'start page' }).click()
-        await expect(page).toHaveURL(host.url)
+        await expect(page).toHaveURL(/demo\/#invite=/)
       }
     }
-    await page.goto(`${host.url}index.html#minutes`)
-    await expect(page).toHaveURL(`${host.url}document.html#minutes`)
-    await page.getByTestId('view-link').click()
-    await expect(page.getByTestId('view').getByText('this copy of the demo has none')).toBeVisible()
     await page.goto(`${host.url}view.html#guest1`)
     await expect(page.getByRole('heading')).toHaveText('No view-only links here')
     expect([...host.missed, ...complaints]).toEqual([])
   },
 )
 
-test('with the host gone, a laptop scans a phone’s answer, and the two play in a private room', async ({
-  host,
-  device,
-  filming,
-}) => {
+test('with the host gone, a laptop scans a phone’s answer, and the two play', async ({ host, device, filming }) => {
   const laptop = await filming.browser.newPage({ reducedMotion: 'reduce', permissions: ['camera'] })
   const mobile = await device(phone)
   const loaded: string[] = []
@@ -136,14 +113,11 @@ test('with the host gone, a laptop scans a phone’s answer, and the two play in
   host.stop()
   await laptop.getByRole('link', { name: 'A game' }).click()
   await expect(laptop.getByTestId('status')).toHaveText('ready')
-  await laptop.getByTestId('new-room').click()
-  await expect(laptop.getByTestId('access')).toHaveText('Private')
 
   await openInvitation(mobile, await invite(laptop))
   await expect(mobile).toHaveURL(laptop.url())
   await expect(mobile.getByTestId('pairing-code')).toBeInViewport({ ratio: 1 })
-  await expect(mobile.locator('#status-text')).toContainText('once it is paired')
-  expect(await smallTargets(mobile)).toEqual([])
+  await expectFitsPhone(mobile)
   await film(mobile, filming.file)
   expect(loaded.join()).not.toContain('scanner')
   await laptop.getByTestId('pairing-scan').click()
@@ -177,8 +151,11 @@ test(
   'after a refused camera the codes are copied and pasted, between two pages that each began the room',
   onlyInAll,
   async ({ host, device, filming }) => {
-    const ann = await enter(await filming.browser.newPage({ permissions: [] }), `${host.url}game.html`)
-    const bob = await enter(await device({ permissions: ['clipboard-read', 'clipboard-write'] }), ann.url())
+    const ann = await enter(await filming.browser.newPage({ permissions: [] }), `${host.url}game.html#hall`)
+    const bob = await enter(
+      await device({ permissions: ['clipboard-read', 'clipboard-write'] }),
+      `${host.url}game.html#hall`,
+    )
     const link = await invite(ann)
     await film(ann, filming.file)
     await ann.getByTestId('pairing-scan').click()
@@ -200,8 +177,8 @@ test('a reload ends the pairing: both pages say so, and go on after a new one', 
   await pair(ann, bob)
   await expectMembers([ann, bob])
   await bob.reload()
-  await expect(bob.getByTestId('unpaired')).toContainText('ended with the reload')
-  await expect(ann.getByTestId('unpaired')).toContainText('the other device has reloaded', { timeout: 60_000 })
+  await expect(bob.getByTestId('unpaired')).toBeVisible()
+  await expect(ann.getByTestId('unpaired')).toBeVisible({ timeout: 60_000 })
   await expect(bob.getByTestId('pairing')).toBeHidden()
   await bob.getByTestId('add').fill('Bread')
   await bob.getByTestId('add').press('Enter')
@@ -317,7 +294,6 @@ test.describe('under npm start', onlyInAll, () => {
     await fetch(new URL('/signaling/stop', demo), { method: 'POST' })
     const [ann, bob] = [await device(), await device()]
     await ann.goto(demo)
-    await expect(ann.locator('#status-text')).toContainText('“Pair a device” works without it')
     await expect(ann.getByTestId('status')).toHaveText('ready')
     await pair(ann, bob)
     await expectMembers([ann, bob])
@@ -328,10 +304,10 @@ test.describe('under npm start', onlyInAll, () => {
     const [ann, bob] = [await device(), await enter(await device(), demo)]
     await play([bob], [1])
     await fetch(new URL('/signaling/stop', demo), { method: 'POST' })
-    await ann.goto(demo)
+    await ann.goto(bob.url())
+    await expect(ann.getByTestId('closed')).toContainText('cannot be reached')
     await pair(ann, bob)
     await expectMembers([ann, bob])
     await play([ann, bob], [2])
-    for (const page of [ann, bob]) await expect(page.getByTestId('reset')).toBeHidden()
   })
 })

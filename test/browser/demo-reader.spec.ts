@@ -1,6 +1,6 @@
 /** The view-only link of the demo's document. */
 import type { Page } from '@playwright/test'
-import { enter, expect, smallTargets, test } from './demo.js'
+import { enter, expect, expectFitsPhone, nameOf, phone, test } from './demo.js'
 
 test.use({ contextOptions: { reducedMotion: 'reduce' } })
 
@@ -15,31 +15,26 @@ test('a reader follows the text and its editor through a change of member, until
   demo,
   page: ann,
   context,
-  browser,
+  device,
 }) => {
   await context.addInitScript(dropStorage)
-  await ann.goto(demo)
-  await press(ann, 'Share a view-only link')
-  await expect(ann.getByTestId('view').getByText('needs a private room')).toBeVisible()
-  await ann.getByTestId('view').getByRole('button', { name: 'New room' }).click()
-  await expect(ann.getByTestId('access')).toHaveText('Private')
+  await enter(ann, demo)
   await press(ann, 'Share a view-only link')
   await press(ann, 'Make a link')
   await expect(ann.getByTestId('view-address')).toHaveValue(/\/view#guest1[a-z2-7]{84}$/)
   const link = await ann.getByTestId('view-address').inputValue()
   await press(ann, 'Close')
 
-  await using phone = await browser.newContext({ viewport: { width: 390, height: 844 } })
+  const eve = await device(phone)
   const requests: string[] = []
-  phone.on('request', (request) => requests.push(request.url()))
-  const eve = await phone.newPage()
+  eve.context().on('request', (request) => requests.push(request.url()))
   await eve.goto(link.slice(0, -1))
   await expect(eve.getByRole('heading')).toHaveText('This link is cut off or mistyped')
   await eve.goto(link)
   await ann.getByTestId('edit-2').click()
-  await ann.getByTestId('input-2').fill('<b>Minutes</b>')
+  await ann.getByTestId('text-2').fill('<b>Minutes</b>')
   await expect(eve.getByTestId('text-2')).toHaveText('<b>Minutes</b>')
-  await expect(eve.getByTestId('holder-2')).toHaveText(`${await ann.locator('#me .chip-name').innerText()} is editing`)
+  await expect(eve.getByTestId('editor-2')).toHaveText(`${await nameOf(ann)} is editing`)
   await expect(eve.locator('button, input, textarea')).toHaveCount(0)
 
   // Ann's page serves the reader, since Bob's comes later.
@@ -47,7 +42,7 @@ test('a reader follows the text and its editor through a change of member, until
   await expect(bob.getByTestId('reader-count')).toHaveText('1 reading')
   await ann.close({ runBeforeUnload: true })
   await bob.getByTestId('edit-1').click()
-  await bob.getByTestId('input-1').fill('From Bob')
+  await bob.getByTestId('text-1').fill('From Bob')
   await expect(eve.getByTestId('text-1')).toHaveText('From Bob')
   await expect(eve.getByRole('status')).toHaveText(/^Live/)
 
@@ -55,15 +50,15 @@ test('a reader follows the text and its editor through a change of member, until
   await expect(eve.getByRole('status')).toHaveText(/^Not live.*No editor is online/)
   await expect(eve.getByTestId('text-1')).toHaveText('From Bob')
   await bob.goBack()
-  await bob.setViewportSize({ width: 390, height: 844 })
+  await bob.setViewportSize(phone.viewport)
   await press(bob, 'Share a view-only link')
   await expect(bob.getByTestId('view-address')).toHaveValue(link)
-  await expect(bob.getByTestId('readers')).toHaveText(await eve.locator('#me .chip-name').innerText())
-  expect(await smallTargets(bob)).toEqual([])
+  await expect(bob.getByTestId('readers')).toContainText(await nameOf(eve))
+  await expectFitsPhone(bob)
 
   await press(bob, 'End the link')
   await expect(eve.getByRole('heading')).toHaveText('This link has been ended')
   await expect(eve.getByTestId('text-1')).toHaveCount(0)
-  await expect(bob.getByText('The last link has ended.')).toBeVisible()
+  await expect(bob.getByText('The link has ended.')).toBeVisible()
   expect([eve.workers(), requests.filter((url) => /worker/.test(url))]).toEqual([[], []])
 })

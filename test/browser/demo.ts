@@ -5,7 +5,14 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { type BrowserContext, test as base, expect, type Page } from '@playwright/test'
+import {
+  type BrowserContext,
+  type BrowserContextOptions,
+  test as base,
+  expect,
+  type Locator,
+  type Page,
+} from '@playwright/test'
 import { freePort } from '../../scripts/port.js'
 
 export { expect } from '@playwright/test'
@@ -13,8 +20,10 @@ export { expect } from '@playwright/test'
 interface Fixtures {
   /** Which page of the demo the test is about. */
   place: 'document' | 'game' | 'board'
-  /** The address of the test's own room there. */
+  /** That page's address without a fragment. A new browser makes a new room there. */
   demo: string
+  /** Opens a page with storage of its own, as in another browser. */
+  device: (options?: BrowserContextOptions) => Promise<Page>
   /** Starts a browser with the profile of that name, which stays on disk until the test ends. */
   launch: (profile: string) => Promise<BrowserContext>
 }
@@ -26,10 +35,19 @@ interface WorkerFixtures {
 
 export const test = base.extend<Fixtures, WorkerFixtures>({
   place: ['document', { option: true }],
-  demo: async ({ server, place }, use, { testId }) => {
+  demo: async ({ server, place }, use) => {
     // A test before this one may have stopped the signaling server.
     await fetch(new URL('/signaling/start', server), { method: 'POST' })
-    await use(`${server}${place}#${testId}`)
+    await use(server + place)
+  },
+  device: async ({ browser }, use) => {
+    const contexts: BrowserContext[] = []
+    await use(async (options) => {
+      const context = await browser.newContext({ reducedMotion: 'reduce', ...options })
+      contexts.push(context)
+      return context.newPage()
+    })
+    for (const context of contexts) await context.close()
   },
   launch: async ({ playwright, launchOptions }, use) => {
     const folder = await mkdtemp(join(tmpdir(), 'comity-profiles-'))
@@ -55,7 +73,8 @@ async function shareServer({}, use: (url: string) => Promise<void>): Promise<voi
 /** Runs `npm start` on a free port. `stop` resolves when the process has ended, and may be called again. */
 export async function startServer(): Promise<{ url: string; stop(): Promise<void> }> {
   const cwd = fileURLToPath(new URL('../..', import.meta.url))
-  const env: NodeJS.ProcessEnv = { ...process.env, PORT: String(await freePort()) }
+  const port = String(await freePort())
+  const env: NodeJS.ProcessEnv = { ...process.env, PORT: port }
   // The demo is served as a person gets it, not as the pages of the other tests are.
   delete env['COMITY_TEST_PORT']
   const server = spawn('node', ['scripts/run.mjs', 'demo/server.ts'], {
@@ -67,6 +86,7 @@ export async function startServer(): Promise<{ url: string; stop(): Promise<void
   const stop = async () => {
     server.kill('SIGTERM')
     await exited
+    await rm(join(cwd, 'node_modules/.cache/comity-demo', port), { recursive: true, force: true })
   }
   return { url: await printedUrl(server), stop }
 }
@@ -87,11 +107,40 @@ export async function enter(page: Page, demo: string): Promise<Page> {
   return page
 }
 
+export const phone = { viewport: { width: 390, height: 664 }, hasTouch: true } as const
+
+/** The name that the page has drawn for its person. */
+export const nameOf = (page: Page): Promise<string> => page.getByTestId('me').innerText()
+
+/** The status line of the bar. */
+export const summaryOf = (page: Page): Locator => page.locator('[data-comity-bar] [part=status]')
+
+/** An init script. As between two strict NATs, no WebRTC connection of the page comes up. */
+export function wallIn(): void {
+  window.RTCPeerConnection = class extends RTCPeerConnection {
+    constructor() {
+      super({ iceTransportPolicy: 'relay' })
+    }
+  }
+}
+
+/** Presses "Stop" or "Start" in the panel. */
+export async function setServer(page: Page, state: 'stopped' | 'running'): Promise<void> {
+  await page.getByTestId(state === 'stopped' ? 'stop-signaling' : 'start-signaling').click()
+  await expect(page.getByTestId('signaling-state')).toHaveText(state)
+}
+
+/** The page does not scroll sideways on a phone, and a finger can hit each control. */
+export async function expectFitsPhone(page: Page): Promise<void> {
+  expect(await smallTargets(page)).toEqual([])
+  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(phone.viewport.width)
+}
+
 /** Each page picks a field in each of these turns of the game. */
 export async function play(pages: readonly Page[], turns: readonly number[]): Promise<void> {
   // The network lab calls this too, without the time-out of playwright.config.ts.
   const soon = expect.configure({ timeout: 30_000 })
-  for (const page of pages) await soon(page.getByTestId(/^player-/)).toHaveCount(pages.length)
+  for (const page of pages) await soon(page.getByTestId('player')).toHaveCount(pages.length)
   for (const turn of turns) {
     for (const [i, page] of pages.entries()) await page.getByTestId(`field-${24 * i}`).click()
     for (const page of pages) await soon(page.getByTestId('turn')).toHaveText(`Turn ${turn + 1} of 12`)
@@ -99,12 +148,12 @@ export async function play(pages: readonly Page[], turns: readonly number[]): Pr
 }
 
 /** What a finger has to hit and is less than 44 px high or wide. */
-export function smallTargets(page: Page): Promise<string[]> {
+function smallTargets(page: Page): Promise<string[]> {
   return page
-    .locator(':is(main, #pairing) :is(button, summary, input, textarea), .intro :is(a, button)')
+    .locator('main :is(button, .button, summary, label, input:not([type=checkbox]), textarea), nav a')
     .evaluateAll((elements) =>
       elements
-        .filter((element) => element.checkVisibility())
+        .filter((element) => element.checkVisibility({ visibilityProperty: true }))
         .filter((element) => Math.min(element.clientWidth, element.clientHeight) + 2 < 44)
         .map((element) => element.outerHTML),
     )

@@ -1,131 +1,104 @@
 import type { Page } from '@playwright/test'
-import { enter, expect, smallTargets, test } from './demo.js'
+import { enter, expect, expectFitsPhone, nameOf, phone, play, setServer, summaryOf, test } from './demo.js'
 import { onlyInAll } from './kit.js'
 
 // Without the animation of a turn, which is not what is tested.
 test.use({ place: 'game', contextOptions: { reducedMotion: 'reduce' } })
 
-/** Fields from which no paint reaches that of another one. */
+/** Fields from which no paint reaches that of another one. They cover 3, 5 and 3 fields. */
 const [topLeft, middle, bottomRight] = [0, 24, 48]
 
-function pick(page: Page, field: number): Promise<void> {
-  return page.getByTestId(`field-${field}`).click()
-}
+const pick = (page: Page, field: number) => page.getByTestId(`field-${field}`).click()
+const expectTitle = (page: Page, title: string) => expect(page.getByTestId('title')).toHaveText(title)
+const rowOf = (page: Page, name: string) => page.getByTestId('player').filter({ hasText: name })
 
 /** The number of the turn that is open, on each of these pages. */
 async function expectTurn(pages: readonly Page[], turn: number): Promise<void> {
   for (const page of pages) await expect(page.getByTestId('turn')).toHaveText(`Turn ${turn} of 12`)
 }
 
-/** The colour of each field. */
-function boardOf(page: Page): Promise<string> {
-  return page
-    .getByTestId(/^field-/)
-    .evaluateAll((fields) =>
-      fields.map((field) => field.querySelector<HTMLElement>('i')?.dataset['color'] ?? '-').join(''),
-    )
-}
-
-async function nameOf(page: Page): Promise<string> {
-  return (await page.locator('#me .chip-name').textContent()) ?? ''
-}
-
-test('three tabs and a spectator: a turn is played with the last move, goes on without a tab that closes, and keeps a move over a reload', async ({
+test('paint belongs to a person, through a closed tab, a newcomer and a reload, and the result stays for a late visitor', async ({
   context,
   demo,
+  device,
 }) => {
-  const spectator = await enter(await context.newPage(), demo)
-  await spectator.getByTestId('watch').click()
-  const a = await enter(await context.newPage(), demo)
-  const b = await enter(await context.newPage(), demo)
-  const c = await enter(await context.newPage(), demo)
-  const all = [spectator, a, b, c]
-  for (const page of all) await expect(page.getByTestId(/^player-/)).toHaveText([/picking/, /picking/, /picking/])
-  await expect(spectator.getByTestId('role')).toHaveText('learner')
-
+  const ben = await enter(await context.newPage(), demo)
+  let ann = await enter(await context.newPage(), demo)
+  const [annsName, bensName, link] = [await nameOf(ann), await nameOf(ben), ben.url()]
+  await expect(ann.getByTestId('player')).toHaveText([/picking/, /picking/])
   // A second pick replaces the first one.
-  await pick(a, middle)
-  await expect(a.getByTestId('title')).toHaveText('Waiting for 2 players')
-  await pick(a, topLeft)
-  await pick(b, middle)
-  await expect(a.getByTestId('title')).toHaveText(`Waiting for ${await nameOf(c)}`)
-  await expectTurn(all, 1)
-  await pick(c, bottomRight)
-  await expectTurn(all, 2)
-  const board = await boardOf(a)
-  expect(board.replaceAll('-', '')).toHaveLength(3 + 5 + 3)
-  for (const page of all) expect(await boardOf(page)).toBe(board)
+  await pick(ann, bottomRight)
+  await expectTitle(ann, `Waiting for ${bensName}`)
+  await pick(ann, middle)
+  await ann.reload()
+  await expectTitle(ann, `Waiting for ${bensName}`)
+  await ben.getByTestId(`field-${topLeft}`).dblclick()
+  await expectTurn([ann, ben], 2)
+  await expect(ann.getByTestId('player')).toHaveText([/picking/, /picking/])
 
-  await pick(a, middle)
-  await pick(b, topLeft)
-  await c.close({ runBeforeUnload: true })
-  await expectTurn([spectator, a, b], 3)
-  await expect(a.getByTestId(/^player-/).getByText('gone')).toBeVisible()
+  await pick(ben, topLeft)
+  await ann.close({ runBeforeUnload: true })
+  await expectTurn([ben], 3)
+  const cem = await enter(await device(phone), link)
+  await expect(rowOf(cem, annsName)).toContainText('gone')
+  await expect(rowOf(cem, '(you)').getByTestId('score')).toHaveText('0')
+  ann = await enter(await context.newPage(), link)
+  await expect(rowOf(ann, `${annsName} (you)`).getByTestId('score')).toHaveText('5')
 
-  await pick(b, middle)
-  await expect(b.getByTestId('title')).toHaveText(`Waiting for ${await nameOf(a)}`)
-  await b.reload()
-  await expect(b.getByTestId('title')).toHaveText(`Waiting for ${await nameOf(a)}`)
-  await pick(a, middle)
-  await expectTurn([spectator, a, b], 4)
-  await expect(a.getByTestId(/^player-/).getByText('picking')).toHaveCount(2)
-  await pick(a, middle)
-  await expect(a.getByTestId('title')).toHaveText(`Waiting for ${await nameOf(b)}`)
-  await pick(b, bottomRight)
-  await expectTurn([spectator, a, b], 5)
-  expect(await boardOf(spectator)).toBe(await boardOf(b))
+  await cem.getByTestId('watch').dblclick()
+  await expectTitle(cem, 'You are watching')
+  await expect(cem.getByTestId('member').first()).toContainText('learner')
+  await play([ben, ann], [3])
+  await expectTurn([cem], 4)
+  await expectFitsPhone(cem)
+  for (const page of [ben, cem]) await page.close({ runBeforeUnload: true })
+  await expect(rowOf(ann, bensName)).toContainText('gone')
+  for (let turn = 4; turn <= 12; turn++) {
+    await expectTurn([ann], turn)
+    await pick(ann, middle)
+  }
+  await expectTitle(ann, 'You win!')
+  await expect(summaryOf(ann)).toHaveText('Saved')
+  await ann.close({ runBeforeUnload: true })
+
+  const dan = await enter(await device(), link)
+  await expectTitle(dan, `${annsName} wins`)
+  await dan.getByTestId('again').dblclick()
+  await expectTitle(dan, 'Pick a field')
+  await expectTurn([dan], 1)
 })
 
 test(
-  'two browsers play a match to its end and begin another one, with no signaling server from its middle on',
+  'two browsers play on without the server, and a move of the last match is none of the next',
   onlyInAll,
-  async ({ browser, context, demo }) => {
-    const other = await browser.newContext({ reducedMotion: 'reduce', viewport: { width: 390, height: 844 } })
-    const a = await enter(await context.newPage(), demo)
-    const b = await enter(await other.newPage(), demo)
-    for (const page of [a, b]) await expect(page.getByTestId(/^player-/)).toHaveCount(2)
-    for (let turn = 1; turn <= 12; turn += 1) {
-      await expectTurn([a, b], turn)
-      if (turn === 6) await a.getByTestId('stop-signaling').click()
-      await pick(a, middle)
-      await pick(b, topLeft)
-    }
-    await expect(a.getByTestId('title')).toHaveText('You win!')
-    await expect(b.getByTestId('title')).toHaveText(`${await nameOf(a)} wins`)
-    expect(await boardOf(a)).toBe(await boardOf(b))
-    expect(await smallTargets(b)).toEqual([])
-    await expect(b.getByTestId('rules').getByText('Rocks take no paint.')).toBeVisible()
-    expect(await b.evaluate(() => document.documentElement.scrollWidth)).toBe(390)
-    await b.getByTestId('again').click()
-    await expectTurn([a, b], 1)
-    for (const page of [a, b]) await pick(page, middle)
-    await expectTurn([a, b], 2)
-
-    // A move of the match before is none of the next one.
-    await pick(a, middle)
-    await expect(b.getByTestId('hint')).toHaveText('The others wait for you.')
-    await b.getByTestId('restart').click()
-    await b.getByTestId('restart-confirm').click()
-    await expectTurn([a, b], 1)
-    await pick(b, topLeft)
-    await expect(b.getByTestId('title')).toHaveText(`Waiting for ${await nameOf(a)}`)
-    await pick(a, bottomRight)
-    await expectTurn([a, b], 2)
-    await expect(a.getByTestId('signaling-state')).toHaveText('stopped')
-    await other.close()
+  async ({ demo, device }) => {
+    const ann = await enter(await device(), demo)
+    const ben = await enter(await device(), ann.url())
+    for (const page of [ann, ben]) await expect(page.getByTestId('member').getByText(/^voter · WebRTC/)).toBeVisible()
+    await setServer(ann, 'stopped')
+    await play([ann, ben], [1])
+    await pick(ann, middle)
+    await expect(ben.getByTestId('hint')).toHaveText('The others wait for you.')
+    await ben.getByTestId('restart').click()
+    await ben.getByTestId('restart-confirm').click()
+    await expectTurn([ann, ben], 1)
+    await pick(ben, topLeft)
+    await expectTitle(ben, `Waiting for ${await nameOf(ann)}`)
+    await pick(ann, bottomRight)
+    await expectTurn([ann, ben], 2)
   },
 )
 
-test('the start page leads to the document, the game and the board', onlyInAll, async ({ page, demo }) => {
-  const start = new URL('/', demo).href
-  for (const [name, path] of [
-    ['A document', 'document'],
-    ['A game', 'game'],
-    ['A to-do board', 'board'],
-  ] as const) {
-    await page.goto(start)
-    await page.getByRole('link', { name }).click()
-    await expect(page).toHaveURL(start + path)
-    await expect(page.getByTestId('status')).toHaveText('ready', { timeout: 60_000 })
-  }
-})
+test(
+  'the tabs of one browser wait after Stop, until a person lets them go on',
+  onlyInAll,
+  async ({ context, demo }) => {
+    const [ann, ben] = [await enter(await context.newPage(), demo), await enter(await context.newPage(), demo)]
+    await play([ann, ben], [1])
+    await expect(ann.getByTestId('outlook')).toContainText('locks and moves wait')
+    await setServer(ann, 'stopped')
+    await expectTitle(ann, 'The game waits')
+    await ann.getByTestId('go-alone').click()
+    await play([ann, ben], [2, 3])
+  },
+)

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import { enter, expect, startServer, test } from './demo.js'
+import { enter, expect, startServer, summaryOf, test } from './demo.js'
 
 test('after one visit the demo opens with its server stopped, and takes the server’s page when one answers', async ({
   launch,
@@ -30,13 +30,13 @@ test('after one visit the demo opens with its server stopped, and takes the serv
   await expect(page.getByTestId('item')).toHaveCount(2)
   await expect(page.getByTestId('signaling-state')).toHaveText('gone')
   await expect.poll(() => [...failed].sort()).toEqual(['/signal', '/signaling'])
-  for (const unvisited of ['game', 'document']) {
+  for (const unvisited of ['A game', 'A document']) {
     await page.goto(`${url}?from=mail`)
-    await page.locator(`a[href="./${unvisited}"]`).click()
-    await expect(page.locator('#me .chip-name')).not.toBeEmpty()
+    await page.getByRole('link', { name: unvisited }).click()
+    await expect(page.getByTestId('status')).toHaveText('ready')
   }
-  await page.getByTestId('edit-1').click()
-  await expect(page.getByTestId('paragraph-1')).toHaveAttribute('data-mode', 'held')
+  await page.getByTestId('text-1').fill('Written on the train.')
+  await expect(summaryOf(page)).toContainText('Only on this device')
 
   let status: number | null = 502
   const next = createServer((_request, response) => {

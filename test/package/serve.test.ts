@@ -112,7 +112,7 @@ it(
     await expectPage(first.getByTestId('status')).toHaveText('ready', patience)
     const second = await open(first.url())
     await expectPage(second.getByTestId('status')).toHaveText('ready', patience)
-    await expectPage(second.getByTestId(/^member-/)).toHaveCount(2, patience)
+    await expectPage(second.getByTestId('member')).toHaveCount(2, patience)
     const stopped = await second.evaluate(async () => (await fetch('/signaling/stop', { method: 'POST' })).json())
     expect(stopped).toEqual({ running: false })
   },

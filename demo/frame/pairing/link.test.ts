@@ -3,7 +3,7 @@ import { readInvitation, splitFragment, writeInvitation } from './link.js'
 
 const code = 'AQ_a-'.repeat(100)
 
-it.each(['', '#minutes', '#two%20words', '#room=bay-12&secret=0a1b'])('keeps the room %j beside the code', (room) => {
+it.each(['', '#minutes', '#two%20words', '#invite=0a1b'])('keeps the room %j beside the code', (room) => {
   for (const page of ['https://example.org/game', 'https://example.org/board/game.html']) {
     const link = writeInvitation(`${page}?links=webrtc${room}`, code)
     expect(link).not.toContain('links')

@@ -3,7 +3,7 @@
 export interface InvitationLink {
   /** `document`, `game` or `board`. */
   readonly page: string
-  /** The fragment that names the room, with its `#`. Empty for the default room. */
+  /** The fragment that names the room, with its `#`. Empty if the link names none. */
   readonly room: string
   /** With the text that follows the link, which `pairing.answer` ignores. */
   readonly code: string

@@ -1,5 +1,5 @@
 /** The pairing dialog. It shows a step and reports what is pressed; it knows no pairing. */
-import { byId, setText } from '../dom.js'
+import { byId, setText, showStep } from '../dom.js'
 import { hasServer } from '../hosting.js'
 import { showQrCode } from '../qr-code.js'
 
@@ -85,9 +85,7 @@ export class PairingView {
   show(step: Step): void {
     this.#step = step
     setText(byId('pairing-title', HTMLElement), titles[step])
-    const shown = step === 'invitation' && this.#leadsWithLan ? 'local' : step
-    for (const element of this.#dialog.querySelectorAll<HTMLElement>('[data-steps]'))
-      element.hidden = !element.dataset['steps']?.split(' ').includes(shown)
+    showStep(this.#dialog, step === 'invitation' && this.#leadsWithLan ? 'local' : step)
     this.#problem.hidden = true
     this.#close.classList.toggle('primary', step === 'paired')
     // A hidden button loses the keyboard.

@@ -8,7 +8,7 @@ const fields = [0, 24, 48]
 function boardOf(page: HomePage): Promise<string> {
   return page
     .getByTestId(/^field-/)
-    .evaluateAll((all) => all.map((field) => field.querySelector('i')?.dataset['color'] ?? '-').join(''))
+    .evaluateAll((all) => all.map((field) => field.querySelector('i')?.dataset['initials'] ?? '-').join(''))
 }
 
 await situation(
@@ -23,12 +23,7 @@ await situation(
       pages.push(page)
     }
     const onAll = <T>(read: (page: HomePage, i: number) => Promise<T>): Promise<T[]> => Promise.all(pages.map(read))
-    await onAll((page) =>
-      page
-        .getByTestId(/^player-/)
-        .nth(2)
-        .waitFor(),
-    )
+    await onAll((page) => page.getByTestId('player').nth(2).waitFor())
     const movers = new Map([
       [4, homes[1]],
       [8, homes[2]],
@@ -45,21 +40,16 @@ await situation(
       )
       if (movedAt === undefined) continue
       const tookMs = Date.now() - movedAt
-      const picking = await onAll((page) =>
-        page
-          .getByTestId(/^player-/)
-          .getByText('picking')
-          .count(),
-      )
+      const picking = await onAll((page) => page.getByTestId('player').getByText('picking').count())
       expect(picking.join() === '3,3,3', `turn ${turn} ends ${tookMs} ms after a change of network, with all players`)
     }
     await onAll((page) => page.getByTestId('title').getByText(/win/).waitFor())
     const boards = await onAll(boardOf)
     expect(
-      new Set(boards).size === 1 && boards[0]?.replaceAll('-', '').length === 11,
+      new Set(boards).size === 1 && boards[0]?.replaceAll('-', '').length === 2 * 11,
       `all end with one board: ${boards[0]}`,
     )
-    const relayed = () => onAll((page) => page.getByText('via the server').count())
+    const relayed = () => onAll((page) => page.getByTestId('member').getByText('via the server').count())
     expect(
       await until(async () => (await relayed()).join() === '1,1,2', 20_000),
       `only the home without UDP needs the server: ${await relayed()}`,

@@ -60,7 +60,7 @@ await situation(
     for (const [i, { name, start, wifi, camera }] of cases.entries()) {
       const [ann, bob] = visits[i] as [HomePage, HomePage]
       if (wifi) hall(homes, wifi)
-      await ann.goto(`${origin}${start}#hall`)
+      await ann.goto(`${origin}${start}#new`)
       const fetched = await ann.evaluate(() => fetch('/lab/').then(({ status }) => status, String))
       expect(typeof fetched === 'string', `${name}: the server is out of reach (${fetched})`)
       const allowed = await pair(ann, bob)
