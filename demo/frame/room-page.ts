@@ -36,8 +36,11 @@ async function enter(words: OpenRoomOptions['words']): Promise<Room> {
 
   const [named, linked] = [nameIn(location.hash), privateRoomIn(location.hash)]
   if (named) history.replaceState(null, '', await inviteTo(named))
-  // `openRoom` follows its own links.
-  addEventListener('hashchange', () => (nameIn(location.hash) || privateRoomIn(location.hash)) && location.reload())
+  // `openRoom` follows only its own links, and none with the option `secret`.
+  addEventListener(
+    'hashchange',
+    () => (linked || nameIn(location.hash) || privateRoomIn(location.hash)) && location.reload(),
+  )
   const sayUnreachable = (): void => setText(byId('closed', HTMLElement), unreachable)
   const room: Room = await openRoom(linked?.name ?? appName, {
     bar: byId('bar', HTMLElement),
