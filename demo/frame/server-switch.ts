@@ -22,7 +22,10 @@ export function connectServer(): ServerSwitch {
 
   async function ask(path: string, method = 'GET'): Promise<boolean> {
     const answer = fetch(path, { method, cache: 'no-store' }).then((response) => response.json())
-    running = await answer.then((body: { running?: boolean }) => body.running ?? running).catch(() => null)
+    const now = await answer.then((body: { running?: boolean }) => body.running ?? running).catch(() => null)
+    // The room then dials at once, and not after its growing pause.
+    if (now && !running) dispatchEvent(new Event('online'))
+    running = now
     setText(byId('signaling-state', HTMLElement), running === null ? 'gone' : running ? 'running' : 'stopped')
     stop.disabled = running !== true
     start.disabled = running !== false
@@ -46,12 +49,12 @@ export function connectServer(): ServerSwitch {
           : 'No other browser is linked directly. Without the server your typing is kept, and locks and moves wait.',
       ]
       setText(outlook, sentences.filter(Boolean).join(' '))
-      byId('alone', HTMLElement).hidden = running === true || direct.length > 0 || room.status === 'left'
+      byId('alone', HTMLElement).hidden = running === true || room.status === 'left'
     }
     for (const source of [people, room.members]) source.subscribe(drawOutlook)
     const say = (text: string): void => setText(byId('alone-result', HTMLElement), text)
     onPress(alone, () => {
-      const done = 'This browser decides alone until the server is back.'
+      const done = 'This page decides here until the server is back.'
       room.recover({ acceptDataLoss: true }).then(
         () => say(done),
         (error: unknown) => say(`That did not work: ${messageOf(error)}.`),

@@ -75,7 +75,10 @@ function showGame(room: Room): void {
     const players = playersOf(match, turn.current.parties, people.current, room.user)
     byId('players', HTMLElement).replaceChildren(...rowsOf(players, isOver(match) || part === 'out'))
     board.render(choice(), ['picking', 'ready', 'away'].includes(part) && !isOver(game.current.match))
-    const [title, hint] = board.isPlaying ? ['Splash!', ''] : wordsFor({ part, match, players })
+    const isCutOff = summary.current.cause !== null && !turn.current.isLive
+    const [title, hint] = board.isPlaying
+      ? ['Splash!', '']
+      : wordsFor({ part: isCutOff ? 'out' : part, match, players })
     setText(byId('title', HTMLElement), title)
     setText(byId('hint', HTMLElement), failure || hint)
     const number = isOver(match) ? `After ${turnCount} turns` : `Turn ${match.turn + 1} of ${turnCount}`

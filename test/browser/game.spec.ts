@@ -98,7 +98,7 @@ test(
     await expect(ann.getByTestId('outlook')).toContainText('locks and moves wait')
     await setServer(ann, 'stopped')
     await expectTitle(ann, 'The game waits')
-    await ann.getByTestId('go-alone').click()
+    for (const page of [ann, ben]) await page.getByTestId('go-alone').click()
     await play([ann, ben], [2, 3])
   },
 )

@@ -28,6 +28,7 @@ test('after one visit the demo opens with its server stopped, and takes the serv
   await page.getByTestId('add').fill('Bread')
   await page.getByTestId('add').press('Enter')
   await expect(page.getByTestId('item')).toHaveCount(2)
+  await expect(summaryOf(page)).toContainText('Only on this device')
   await expect(page.getByTestId('signaling-state')).toHaveText('gone')
   await expect.poll(() => [...failed].sort()).toEqual(['/signal', '/signaling'])
   for (const unvisited of ['A game', 'A document']) {

@@ -76,10 +76,10 @@ export const ruleMutants: readonly RoomMutant[] = [
     tests: { files: ['test/browser/node.spec.ts'], title: 'by an offer with another fingerprint' },
   },
   {
-    name: 'a link without its secret opens the open room of that name',
+    name: 'a link without its secret opens the room of that name',
     file: '../demo/frame/room-link.ts',
-    find: "if (!secret) return { fault: 'missing' }",
-    replace: 'if (!secret) return { name, secret: null }',
+    find: 'isOther ? null : fragment.slice(1)',
+    replace: 'fragment.slice(1)',
     cites: ['K12'],
     tests: { files: ['demo/frame/room-link.test.ts'], title: '[K12]' },
   },
