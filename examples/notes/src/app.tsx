@@ -23,7 +23,7 @@ export function App({ notes }: { notes: Rooms }): ReactNode {
     <RoomProvider
       room={room}
       fallback={
-        <a className="back" href={listAnchor}>
+        <a className="back" href="#all">
           All notes
         </a>
       }

@@ -3,7 +3,6 @@ import { useRoom } from 'comity/react'
 import { type ReactNode, useEffect, useState } from 'react'
 import { backUp } from './backup'
 import { Editor } from './editor'
-import { listAnchor } from './list'
 import { Reactions } from './reactions'
 import { ReadyCheck } from './ready-check'
 import { Title } from './title'
@@ -19,7 +18,7 @@ export function Note(): ReactNode {
   return (
     <main className="note">
       <nav className="row spread">
-        <a href={listAnchor}>All notes</a>
+        <a href="#all">All notes</a>
         <button type="button" onClick={() => backUp(room).catch(tell)}>
           Back up
         </button>

@@ -66,7 +66,10 @@ export function isCovered(host: Element): boolean {
 export function isInert(host: Element): boolean {
   // Safari 15.4 has dialogs without this selector.
   const modal = CSS.supports('selector(:modal)') ? ':modal' : 'dialog[open]'
-  const found = [document.fullscreenElement]
+  // Before Safari 16.4 the name has a prefix.
+  const { fullscreenElement, webkitFullscreenElement }: Document & { webkitFullscreenElement?: Element | null } =
+    document
+  const found = [fullscreenElement ?? webkitFullscreenElement]
   // A modal dialog has the focus, also if it is in a component's shadow root or has that component's content in a slot.
   for (let root: Document | ShadowRoot | null | undefined = document; root && root !== host.shadowRoot; ) {
     found.push(...root.querySelectorAll(modal))
