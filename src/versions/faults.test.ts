@@ -23,16 +23,18 @@ it('a server that refuses the second box saves the room as before, and `onError`
 
 it('on a full server a version is refused, and old ones make room for the copy of the room', async () => {
   const storage = new LimitedStorage()
-  const { enter, network, errors, done } = await planOffice(storage)
+  const { enter, network, errors, done, until } = await planOffice(storage)
   const ann = await enter('ann')
   for (const label of ['first', '', '', '']) {
     await ann.set('photo', noise(10_000))
     await done(ann.versions.save(label))
   }
+  // The room's copy has the replaced photos until it has rested.
+  await network.advance(3 * minute)
   const [newest, , second, first] = (await ann.list()).map(({ id }) => id)
   storage.limits.bytes = storage.bytes + 1_000
   await ann.set('day', 'Monday')
-  await network.advance(3 * minute)
+  await until(() => errors.length > 0, 3 * minute)
   expect(errors).toMatchObject([{ reason: 'limit', message: expect.stringContaining('mailboxes are full') }])
   expect([observeSaving(ann.room).current, (await ann.list()).length]).toEqual([{ state: 'saved' }, 4])
 

@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import type { JoinOptions, Room } from '../../src/index.js'
+import { observeSaving } from '../../src/mailbox/index.js'
 import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
 import { createNetwork } from '../../src/testing/index.js'
 import { abroad, allInOne, night, ready, set, storeOf, visit } from '../scenario/apart.js'
@@ -45,7 +46,7 @@ it('a lone page shows its last title, says that it loads, and goes on from the s
   const document = blankPage()
   const shown = () => [...document.body.children].map(({ textContent }) => textContent)
   const join = async (_name: string, options: JoinOptions) => visit(story, options, b).page.room
-  story.sim.mailbox.delay = () => 1_000
+  story.sim.mailbox.delay = () => 2_000
   const started = story.watch(
     evaluate<Room>(blockOf(manual, 'words[reason]'), { document, options: guideOptions, join }, 'room'),
   )
@@ -109,6 +110,7 @@ it('a title that is typed offline shows at once, and is listed if it collides', 
   await ann.type('Porto')
   await ben.type('Rome')
   expect([ann.input.value, ben.input.value]).toEqual(['Porto', 'Rome'])
+  await until(() => observeSaving(ben.room).current.state === 'saved')
   network.goOnline('ann')
   await until(() => ann.input.value === 'Rome' && ann.room.unmerged.current.length > 0)
   expect(ann.room.unmerged.current).toMatchObject([{ key: 'title', value: 'Porto' }])

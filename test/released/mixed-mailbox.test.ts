@@ -116,7 +116,7 @@ describe.each(releasesFrom(oldestLive).filter(isDue).filter(isInHistory))("pages
     ] as const
     const words = [...'abcdefg']
     for (const [i, [code, user]] of visits.entries()) {
-      const page = await enter(code, user)
+      const page = await enter(code, user, { changes: false })
       await page.expectToHave(words.slice(0, i))
       expect(await page.add(words[i] as string)).toBe(i + 1)
       page.kill()

@@ -87,6 +87,8 @@ describe('[S2] a holder that is cut off', () => {
     const { story, cy, held, cutOff, takeOver, stored, refusals } = await holder('a lock')
     const { room } = cy.page
     cutOff()
+    // The worker catches up while the page is busy, so it knows of the loss first.
+    cy.block(10_000)
     const ofNextHolder = await takeOver()
     const calls: Watched<unknown>[] = []
     let later: Promise<unknown> | undefined
@@ -94,12 +96,11 @@ describe('[S2] a holder that is cut off', () => {
       later = room.store.set('draft', 'of Cy')
     })
     story.heal()
-    // The worker catches up while the page is busy, so it knows of the loss first.
-    cy.block(5_000)
     for (let i = 0; !held.signal.aborted; i++) {
       calls.push(story.watch(writes.set(room, `key ${i % keys.length}`)))
       await story.pass(50)
     }
+    expect(calls).not.toEqual([])
     expect(await refusals(calls)).toBe(calls.length)
     expect(await stored()).toEqual(ofNextHolder)
     expect(await story.settle(later ?? Promise.resolve())).toBeGreaterThan(0)

@@ -132,7 +132,7 @@ describe('leave()', () => {
       const { story, tabs } = await room(`leave ${when}`, 1)
       const ann = new Editor(tabs[0])
       const script = new Editor(await newcomer(story))
-      if (when === 'loaded') await script.provider.loaded
+      if (when === 'loaded') await story.settle(script.provider.loaded)
       if (when === 'synced') await story.until(() => script.provider.synced)
       for (let i = 0; i < 2_000; i++) script.text.insert(i, 'ten signs ')
       script.provider.destroy()

@@ -462,16 +462,14 @@ describe('guide/locks.md', () => {
   )
 
   it.each(lineFaults)(
-    '"Its `lock.state` becomes `unsure` before another page gets the lock. … Once it is connected, the state is `held` or `lost`": one of two that %s',
+    '"Also offline, its `lock.signal` aborts before another page gets the lock": one of two that %s',
     async (fault) => {
-      const { people, hold, begin, done, until } = await meet('ann', 'ben')
+      const { people, hold, begin, done } = await meet('ann', 'ben')
       const [ann, ben] = people
       const lock = await hold(ann)
-      const stateAtGrant = ben.room.locks.request('title', () => lock.state)
-      const end = begin(fault, ann)
-      expect(await done(stateAtGrant)).toBe('unsure')
-      end()
-      await until(() => lock.state === 'lost')
+      const atGrant = ben.room.locks.request('title', () => [lock.state, lock.signal.aborted])
+      begin(fault, ann)
+      expect(await done(atGrant)).toEqual(['lost', true])
     },
   )
 

@@ -184,6 +184,7 @@ test('one person at a time renames the note', async () => {
   await lock.release()
 
   await showsNote()
+  act(() => title().focus())
   typeTitle('Groceries')
   await act(network.settle)
   expect(await ben.locks.acquire('title', { ifAvailable: true })).toBeNull()
