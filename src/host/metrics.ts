@@ -15,7 +15,7 @@ export interface MetricsParts {
   readonly writeQueue: Pick<WriteQueue, 'writeMs' | 'writes'>
   readonly peers: Pick<Peers, 'bytesReceived' | 'bytesSent' | 'dropped' | 'received' | 'sent'>
   readonly refusals: Pick<Refusals, 'counts'>
-  readonly context: Pick<HostContext, 'clusterTime'>
+  readonly context: Pick<HostContext, 'clusterTime' | 'preview'>
 }
 
 /** The part of `room.metrics()` that does not concern the page's own session. */
@@ -31,7 +31,8 @@ export function readMetrics(parts: MetricsParts): ReturnType<PageSideOptions['me
     lastLogIndex: status.lastIndex,
     firstLogIndex: status.firstIndex,
     snapshotIndex: stateMachine.snapshotIndex,
-    clusterTime: context.clusterTime,
+    // A game that the preview shows goes with the clock of that copy (R2).
+    clusterTime: Math.max(context.clusterTime, context.preview?.clusterTime ?? 0),
     voters: votersOf(status.configuration),
     learners: status.configuration.learners,
     framesSent: peers.sent,

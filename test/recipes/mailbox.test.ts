@@ -14,7 +14,7 @@ async function openTickets({ network, done }: Awaited<ReturnType<typeof planTrip
     evaluate<{ button: HTMLElement; room: Room }>(blockOf(manual, 'tickets'), { join: page.join }, '{ button, room }'),
   )
   const summary = observeSummary(room)
-  return { page, button, line: () => summary.current.text }
+  return { page, button, room, line: () => summary.current.text }
 }
 
 it('gives people who come in turn one ticket each, and none while the mailbox fails', async () => {
@@ -43,9 +43,8 @@ it('says "Saved" only after the work of an earlier visit has gone out', async ()
   const first = await openTickets(trip, 'ann')
   await until(() => first.line() === 'Saved')
   network.cutMailbox()
-  first.button.click()
+  await trip.done(first.room.store.set('note', 'of Ann'))
   await until(() => first.line().startsWith('Only on this device'))
-  expect(first.button.textContent).toBe('Ticket 1')
   first.page.crash()
   network.healMailbox()
   await network.advance(3_000)
@@ -54,9 +53,8 @@ it('says "Saved" only after the work of an earlier visit has gone out', async ()
   back.page.crash()
   await network.advance(3_000)
   const ben = await openTickets(trip, 'ben')
-  ben.button.click()
-  await until(() => ben.button.textContent?.startsWith('Ticket'))
-  expect(ben.button.textContent).toBe('Ticket 2')
+  await until(() => ben.line().startsWith('Saved'))
+  expect(await trip.done(ben.room.store.get('note'))).toMatchObject({ value: 'of Ann' })
 })
 
 it("passes work on through the app's own storage", async () => {

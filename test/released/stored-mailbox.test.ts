@@ -48,8 +48,7 @@ describe.each(['0.11.0', '0.12.0', '0.15.0'])('the mailbox of %s', (release) => 
       expect([room.unmerged.current, observeMailbox(room).current.error]).toEqual([[], undefined])
       await end()
       provider.destroy()
-      expect(Object.keys(trip.copies)).toHaveLength(1)
-      expect(trip.copies).not.toEqual(recorded[kind])
+      expect(Object.keys(trip.copies).filter((id) => id in recorded[kind])).toEqual([])
     }
   })
 

@@ -65,6 +65,11 @@ export class Preview {
     this.#machine = machine
   }
 
+  /** The room's time in the letter, ms. */
+  get clusterTime(): number {
+    return this.#machine.clusterTime
+  }
+
   /** True while the page must not become ready. A draft that may not begin from the letter goes on without it. */
   get isBusy(): boolean {
     const { mail, machine, now } = this.#parts.context
