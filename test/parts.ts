@@ -94,6 +94,7 @@ export const onlyInAllFiles: readonly string[] = [
   'test/simulation/planted-in-games.test.ts',
   'test/simulation/planted.test.ts',
   // The cards stand for the example games with the installed package.
+  'test/package/barrier-game.test.ts',
   'test/package/chess.test.ts',
   'test/package/quiz.test.ts',
   // Minutes of real work. `test/scenario/large-store.test.ts` passes the small limit in CI.

@@ -71,7 +71,7 @@ test('search: all trials run and good settings are agreed, although the coordina
   expect(last).not.toContain(coordinator)
 })
 
-test('training: the loss in the chart falls, also after a worker has closed', async ({ open }) => {
+test('training: the loss in the chart falls, also after a worker has closed', onlyInAll, async ({ open }) => {
   const [a, b, c] = await open('Distributed training')
   await press(a, 'Start')
   await allShow([b], '#chart', '3 workers')
@@ -109,7 +109,7 @@ test(
   },
 )
 
-test('exploration: all agents follow a schedule that has only the unanimous steps', async ({ open }) => {
+test('exploration: all agents follow a schedule that has only the unanimous steps', onlyInAll, async ({ open }) => {
   const tabs = await open('schedule of exploration')
   await press(tabs[0], 'Start')
   await expect(tabs[0].locator('#rows tr')).toHaveCount(3)

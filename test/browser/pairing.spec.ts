@@ -135,7 +135,7 @@ test('Firefox waits for another Firefox for longer than its own 5 s', onlyInAll,
 test.describe('a Firefox that resolves no `.local` name', () => {
   test.use({ hasMdns: false })
 
-  test('answers and invites Chromium, with a pause between the scans', async ({ chromium, fox }) => {
+  test('answers and invites Chromium, with a pause between the scans', onlyInAll, async ({ chromium, fox }) => {
     const [ann, bob, cat] = [await chromium(), await fox(), await chromium()]
     await join(ann)
     await join(bob, { create: false })

@@ -125,16 +125,20 @@ async function expectOneRoom(browser: Browser, url: string, meanwhile?: () => Pr
   for (const { page } of [ann, bob]) await page.context().close()
 }
 
-test('a quiet page keeps its socket to a Nostr relay in use, and is found right after a cut', async ({ browser }) => {
-  const relay = await startRelay()
-  await expectOneRoom(browser, relay.url, async () => {
-    // nginx closes a socket that was silent for this long.
-    await until('a keep-alive frame', async () => relay.recording.includes('["CLOSE","keep-alive"]'), 60_000)
-    expect(relay.counts.sockets).toBe(1)
-    for (const socket of relay.clients) socket.terminate()
-  })
-  await relay.close()
-})
+test(
+  'a quiet page keeps its socket to a Nostr relay in use, and is found right after a cut',
+  onlyInAll,
+  async ({ browser }) => {
+    const relay = await startRelay()
+    await expectOneRoom(browser, relay.url, async () => {
+      // nginx closes a socket that was silent for this long.
+      await until('a keep-alive frame', async () => relay.recording.includes('["CLOSE","keep-alive"]'), 60_000)
+      expect(relay.counts.sockets).toBe(1)
+      for (const socket of relay.clients) socket.terminate()
+    })
+    await relay.close()
+  },
+)
 
 test('browsers whose clocks are an hour ahead meet at nostr-rs-relay', onlyInAll, async ({ browser }) => {
   const relay = await startRelay(nostrRsRelay)

@@ -9,6 +9,7 @@ import type * as core from '../../src/index.js'
 import type { Room } from '../../src/index.js'
 import type { Versions } from '../../src/versions/index.js'
 import { stoppable } from '../browser/stoppable.js'
+import { everyNth } from '../thorough.js'
 import { statusOf } from './bar.js'
 import { askToReplace, expect, newLinkOf, paste, press, replaceLink, saved, serveDoorApp } from './door-app.js'
 
@@ -146,51 +147,57 @@ it('her status does not quote the refusal of an upload under way, and the observ
   expect(await causesOfRefusal()).toEqual(['connecting'])
 })
 
-it.each(['obeys', 'ignores'])('a page that %s its refusal gets no later write, and loses its lock', async (kind) => {
-  const { ann, first, enter, newBrowser } = await begin()
-  const context = await newBrowser()
-  const eve = await enter('Eve', first, context)
-  await expect.poll(() => eve.evaluate(() => room.members.current.map(({ link }) => link))).toContain('webrtc')
-  await eve.evaluate(() => room.locks.acquire('pen', { lease: 5_000 }).then(() => {}))
-  // Such a page never learns the verdict, so it keeps its direct links.
-  if (kind === 'ignores') await context.route(/comity-mailbox/, (route) => route.abort())
-  await replaceLink(ann)
-  await ann.getByLabel('Title').fill('Not for Eve')
-  await ann.evaluate(() => room.locks.request('pen', () => {}))
-  await saved(ann)
-  if (kind === 'obeys') await isTold(eve)
-  await hasTitle(eve, 'Plans')
-})
+it.each(everyNth(['obeys', 'ignores'], 2, 1))(
+  'a page that %s its refusal gets no later write, and loses its lock',
+  async (kind) => {
+    const { ann, first, enter, newBrowser } = await begin()
+    const context = await newBrowser()
+    const eve = await enter('Eve', first, context)
+    await expect.poll(() => eve.evaluate(() => room.members.current.map(({ link }) => link))).toContain('webrtc')
+    await eve.evaluate(() => room.locks.acquire('pen', { lease: 5_000 }).then(() => {}))
+    // Such a page never learns the verdict, so it keeps its direct links.
+    if (kind === 'ignores') await context.route(/comity-mailbox/, (route) => route.abort())
+    await replaceLink(ann)
+    await ann.getByLabel('Title').fill('Not for Eve')
+    await ann.evaluate(() => room.locks.request('pen', () => {}))
+    await saved(ann)
+    if (kind === 'obeys') await isTold(eve)
+    await hasTitle(eve, 'Plans')
+  },
+)
 
-it.each(['', '&boards'])('an offline member is told, and his work arrives with the new link%s', async (query) => {
-  const { ann, first, home, enter, open } = await begin({ query })
-  const away = await enter('Ben', first)
-  const context = away.context()
-  await ann.goto('about:blank')
-  await context.setOffline(true)
-  await away.getByLabel('Text').fill('Written on the train')
-  await expect(statusOf(away)).toContainText('Only on this device')
-  await away.evaluate(() => finish())
-  await away.close()
-  await ann.goto(first)
-  await saved(ann)
-  const link = await replaceLink(ann)
-  await expect(ann).toHaveURL(link)
+it.each(everyNth(['', '&boards'], 2))(
+  'an offline member is told, and his work arrives with the new link%s',
+  async (query) => {
+    const { ann, first, home, enter, open } = await begin({ query })
+    const away = await enter('Ben', first)
+    const context = away.context()
+    await ann.goto('about:blank')
+    await context.setOffline(true)
+    await away.getByLabel('Text').fill('Written on the train')
+    await expect(statusOf(away)).toContainText('Only on this device')
+    await away.evaluate(() => finish())
+    await away.close()
+    await ann.goto(first)
+    await saved(ann)
+    const link = await replaceLink(ann)
+    await expect(ann).toHaveURL(link)
 
-  await context.setOffline(false)
-  const ben = await open(query ? first : home, context)
-  await isTold(ben, 'Your work stays on this device until then.')
-  await expect(statusOf(ben)).toContainText('This link was replaced')
-  await paste(ben, first)
-  await isTold(ben, 'That link no longer works.')
-  await paste(ben, link.slice(0, -5))
-  await isTold(ben, 'This invite link is incomplete.')
-  await paste(ben, `Here it is:\n> ${link.slice(0, -33)}–${link.slice(-32, -20)}\n> ${link.slice(-20)}.`)
-  await expect(ann.getByLabel('Text')).toHaveValue('Written on the train')
-  await expect(ben.getByText('Seat 2 of 2')).toBeVisible()
-  await saved(ben)
-  if (query) expect(link).toContain(await ben.evaluate(() => rooms.current[0]?.invite))
-})
+    await context.setOffline(false)
+    const ben = await open(query ? first : home, context)
+    await isTold(ben, 'Your work stays on this device until then.')
+    await expect(statusOf(ben)).toContainText('This link was replaced')
+    await paste(ben, first)
+    await isTold(ben, 'That link no longer works.')
+    await paste(ben, link.slice(0, -5))
+    await isTold(ben, 'This invite link is incomplete.')
+    await paste(ben, `Here it is:\n> ${link.slice(0, -33)}–${link.slice(-32, -20)}\n> ${link.slice(-20)}.`)
+    await expect(ann.getByLabel('Text')).toHaveValue('Written on the train')
+    await expect(ben.getByText('Seat 2 of 2')).toBeVisible()
+    await saved(ben)
+    if (query) expect(link).toContain(await ben.evaluate(() => rooms.current[0]?.invite))
+  },
+)
 
 it('no typed letter is lost while the link is replaced, and the address bar takes the new link', async () => {
   const { ann, first, enter } = await begin()

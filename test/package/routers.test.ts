@@ -61,7 +61,7 @@ function countLoads(page: Page): () => number {
 }
 
 const withAndWithout = [
-  ...routers.map((router) => [router, 'with'] as const),
+  ...everyNth(routers, 3).map((router) => [router, 'with'] as const),
   ...everyNth(routers, 4, 2).map((router) => [router, 'without'] as const),
 ]
 

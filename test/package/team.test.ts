@@ -49,7 +49,7 @@ describe.skipIf(process.platform === 'win32')("a team's app", { timeout }, () =>
     it('gives the next account in a browser nothing of the last', () => inOffice(app, shareABrowser))
     it('shows the text of a document that a restore has lost', () => inOffice(app, outliveARestore))
     for (const release of ['0.7.0', '0.8.0', '0.9.0'] as const)
-      it.runIf(isThorough || release !== '0.7.0')(`opens the data folder of ${release}`, () =>
+      it.runIf(isThorough || release === '0.9.0')(`opens the data folder of ${release}`, () =>
         inOffice(app, (office) => openReleasedData(office, release)),
       )
     it('finishes the uploads of a document that the user has left', () => inOffice(app, leaveDuringUploads))

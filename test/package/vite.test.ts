@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { root } from '../../scripts/tree.js'
+import { isThorough } from '../thorough.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
 import { engines, shareAtEachServer, writeApp } from '../tools/readme-app.js'
@@ -40,6 +41,6 @@ it('a plain app shares a room at each of its servers, in Chromium', { timeout: b
 
 const other = engines.at(-1) ?? 'Chromium'
 
-it(`a React app shares a room at each of its servers, in ${other}`, { timeout: busy }, async () => {
+it.runIf(isThorough)(`a React app shares a room at each of its servers, in ${other}`, { timeout: busy }, async () => {
   await shareAtEachServer(await appWith('src/main.tsx', reactLines, 'react', 'react-dom'), other)
 })
