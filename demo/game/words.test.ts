@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { peopleOf } from '../../src/app/people.js'
+import { peopleOf } from '../../src/app/people/people.js'
 import { playersOf } from './players.js'
 import { newMatch, play, turnCount } from './rules.js'
 import { wordsFor } from './words.js'

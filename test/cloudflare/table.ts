@@ -60,7 +60,7 @@ function itSignals(start: Start, bench: Bench): void {
     expect((await bench.entered(url, 'other', 'dan')).answer.peers).toEqual([])
     ben.send({ type: 'signal', to: 'ada', data: 'größer 🎲' })
     expect(await ada.take('signal')).toMatchObject({ from: 'ben', data: 'größer 🎲' })
-    await ben.close()
+    ben.socket.close(1000)
     expect(await ada.take('peer-left')).toMatchObject({ peerId: 'ben' })
     cy.socket.terminate()
     expect(await ada.take('peer-left')).toMatchObject({ peerId: 'cy', isCut: true })

@@ -126,6 +126,14 @@ export const mailboxMutants: readonly RoomMutant[] = [
     cites: ['X10'],
   },
   {
+    file: 'client/holds/lapse.ts',
+    tests: story('witness/lone-lease', 'whose lease ends unconfirmed'),
+    name: 'a hold outlasts its lease in its page',
+    find: 'if (left <= 0) lapse()',
+    replace: '',
+    cites: ['S20'],
+  },
+  {
     file: 'mailbox/sending/sender.ts',
     tests: story('witness/decisions', 'has just been told'),
     name: "a lone page's win is told before the box has it",

@@ -124,6 +124,29 @@ function view<R>(port: HostPort, primitive: string, name: string): Promise<Reply
 type CompareAndSet = Write<'store.compareAndSet'>
 type Compared = Written<'store.compareAndSet'>
 
+/** Lets `answer` stand in for each `compareAndSet`, which a page sends as a transaction unless it merges by the store. */
+export function comparing(
+  answer: (port: HostPort, command: CompareAndSet, clock: Clock) => Promise<Compared>,
+): (port: HostPort, clock: Clock) => HostPort {
+  const inTransactions = writing('store.transact', async (port, command, clock) => {
+    const { compare, success, failure, fence } = command
+    const [[expected], [set]] = [compare, success]
+    const isPlain = compare.length === 1 && success.length === 1 && failure.length === 0 && !fence
+    if (!isPlain || expected?.is !== '=' || set?.type !== 'set' || set.ephemeral || set.key !== expected.key)
+      return write<'store.transact'>(port, command)
+    const { key, is: _, ...asked } = expected
+    const compared = await answer(
+      port,
+      { type: 'store.compareAndSet', key, expected: asked, next: set.value } as CompareAndSet,
+      clock,
+    )
+    if (!compared.ok) return compared
+    const { revision, swapped } = compared.value
+    return { ok: true, value: { type: 'store.transacted', revision, succeeded: swapped, results: [] } }
+  })
+  return (port, clock) => writing('store.compareAndSet', answer)(inTransactions(port, clock), clock)
+}
+
 /** A store that reads, compares and writes in separate steps. */
 export async function readThenWrite(port: HostPort, command: CompareAndSet, clock: Clock): Promise<Compared> {
   const found = await view<StoreRecord | null>(port, 'store', command.key)

@@ -9,6 +9,7 @@ import type { WorkloadOptions } from '../../src/simulation/users/workload.js'
 import {
   alwaysAccepting,
   bookUnguarded,
+  comparing,
   deleteUnfenced,
   delivering,
   hidingLossOf,
@@ -148,21 +149,21 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'compareAndSet does not compare',
     rule: 'API',
-    surgery: { port: writing('store.compareAndSet', writeAnyway) },
+    surgery: { port: comparing(writeAnyway) },
     within: 12,
     shows: ['linearizability'],
   },
   {
     name: 'compareAndSet reads, and then writes',
     rule: 'API',
-    surgery: { port: writing('store.compareAndSet', readThenWrite) },
+    surgery: { port: comparing(readThenWrite) },
     within: 75,
     shows: ['linearizability'],
   },
   {
     name: 'compareAndSet says yes though it was not as expected',
     rule: 'API',
-    surgery: { port: writing('store.compareAndSet', sayYes) },
+    surgery: { port: comparing(sayYes) },
     within: 12,
     shows: ['linearizability'],
   },

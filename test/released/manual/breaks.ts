@@ -61,6 +61,13 @@ export const breaks: readonly DeliberateBreak[] = [
     samples: [
       'test/recipes/mailbox.test.ts: gives people who come in turn one ticket each, and says when only this device has one',
       'test/recipes/mailbox.test.ts: [X7][X8] her call has won and saved follows, but only his seat is ever shown as final',
+      'test/recipes/mailbox.test.ts: says "Saved" only after the work of an earlier visit has gone out',
+    ],
+  },
+  {
+    upgrade: 'Expect the newest text of a returning page one answer of the mailbox sooner.',
+    samples: [
+      'test/recipes/alone.test.ts: a lone page shows its last title, says that it loads, and goes on from the saved work',
     ],
   },
   {
