@@ -162,6 +162,9 @@ async function deleteDuringDrag(ann: Visitor, ben: Visitor): Promise<void> {
   await move(0, 20)
   await ann.page.mouse.up()
   expect(await labelsOf(ann)).toEqual(['ann', 'ben'])
+  // The bar offers her the box that she has moved.
+  await expect.poll(() => ann.page.evaluate(() => room.unmerged.current)).toMatchObject([{ key: 'box/old' }])
+  await ann.page.evaluate(() => room.dismiss(room.unmerged.current.map(({ id }) => id)))
   await expect.poll(() => ben.page.evaluate(async () => (await room.locks.query()).held)).toEqual([])
 }
 
