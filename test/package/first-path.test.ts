@@ -27,7 +27,7 @@ const stun = 'stun:127.0.0.1:3478'
 
 /** Each whole program, by the name of its room. README's room has the name `readme` here. */
 const programs = new Map(
-  blocksOf(firstPath()).flatMap(({ at, text }) => {
+  blocksOf([...firstPath(), 'docs/guide/forms.md']).flatMap(({ at, text }) => {
     const [, name] = /await openRoom\('(\w+)'/.exec(text) ?? []
     return name ? [[at.startsWith('README') ? 'readme' : name, text] as const] : []
   }),
@@ -85,15 +85,19 @@ async function begin(program: string): Promise<{ ann: Visitor; ben: Visitor; lin
 /** In each later visit of this tab, the person types a letter into the first field, or presses the first button, as soon as the page lets her. */
 async function hurry({ page }: Visitor, tag: 'input' | 'textarea' | 'button'): Promise<void> {
   await page.addInitScript((tag) => {
-    const observer = new MutationObserver(() => {
+    let hasActed = false
+    // A person's input comes in a task of its own.
+    const observer = new MutationObserver(() => setTimeout(act))
+    function act(): void {
       const found = document.querySelector<HTMLInputElement>(`${tag}:enabled:not([readonly], [hidden])`)
-      if (!found) return
+      if (!found || hasActed) return
+      hasActed = true
       observer.disconnect()
-      if (tag === 'button') return found.click()
+      if (tag === 'button') return void found.click()
       found.focus()
       found.setSelectionRange(found.value.length, found.value.length)
       document.execCommand('insertText', false, '!')
-    })
+    }
     observer.observe(document, { subtree: true, childList: true, attributes: true })
   }, tag)
 }
@@ -155,30 +159,6 @@ const stories: Record<string, () => Promise<void>> = {
     await stop(ben, () => ann.press('Score'))
     await ben.press('Score')
     for (const person of [ann, ben]) await sees(person, 'Score: 5')
-  },
-  async notes() {
-    const { ann, ben, link } = await begin('notes')
-    await ann.press('Add a section')
-    await field(ann).fill('Agenda')
-    await isSaved(ann)
-    await visit(ben, link, 'Ben')
-    await expect(field(ben)).toHaveValue('Agenda')
-    await isSaved(ben)
-    await field(ann).fill('Agenda:')
-    await sees(ben, 'Ann is editing')
-    // Ann walks away with the focus in her field.
-    await expect(field(ben)).toBeEditable()
-    await hurry(ben, 'textarea')
-    await ben.page.reload()
-    await expect(field(ann)).toHaveValue('Agenda:!')
-
-    await field(ben).fill('Budget')
-    await expect(field(ann)).toHaveValue('Budget')
-    await stop(ben, () => field(ann).fill('Minutes'))
-    const typed = await typeOn(ben)
-    // Ann's field takes typing as soon as her page is unsure of the holder, so either text may get the further section.
-    await keeps(ann, 'Minutes', () => textsOf(ben))
-    await keeps(ben, typed, () => textsOf(ann))
   },
   async talk() {
     const { ann, ben, link } = await begin('talk')
@@ -246,6 +226,29 @@ const stories: Record<string, () => Promise<void>> = {
     await sees(ann, '17 sticks. Ann moves')
     await ann.press('Take 2')
     await sees(ben, '15 sticks. Ben moves')
+  },
+  async notes() {
+    const { ann, ben, link } = await begin('notes')
+    await ann.press('Add a section')
+    await field(ann).fill('Agenda')
+    await isSaved(ann)
+    await visit(ben, link, 'Ben')
+    await expect(field(ben)).toHaveValue('Agenda')
+    await isSaved(ben)
+    await field(ann).fill('Agenda:')
+    await sees(ben, 'Ann is editing')
+    // Ann walks away with the focus in her field.
+    await expect(field(ben)).toBeEditable()
+    await hurry(ben, 'textarea')
+    await ben.page.reload()
+    await expect(field(ann)).toHaveValue('Agenda:!')
+
+    await field(ben).fill('Budget')
+    await expect(field(ann)).toHaveValue('Budget')
+    await stop(ben, () => field(ann).fill('Minutes'))
+    const typed = await typeOn(ben)
+    await keeps(ann, 'Minutes', () => textsOf(ben))
+    await keeps(ben, typed, () => textsOf(ann))
   },
 }
 

@@ -138,7 +138,10 @@ describe('the tarball', () => {
     const bundled = /^dist\/worker\.js$|worker-source\.js$|\/(simple-peer|sha256|fflate|send|earlier-versions)\.js$/
     const moved = files.filter((file) => {
       if (!file.endsWith('.js') || bundled.test(file)) return false
-      const source = readFileSync(join(root, file.replace(/^dist(.*?)(\.copy|\.mailbox|\.network)?\.js$/, 'src$1.ts')), 'utf8')
+      const source = readFileSync(
+        join(root, file.replace(/^dist(.*?)(\.copy|\.mailbox|\.network)?\.js$/, 'src$1.ts')),
+        'utf8',
+      )
       const built = consumer.read(`node_modules/comity/${file}`).replaceAll(/\.(copy|mailbox|network)\.js'/g, ".js'")
       const [builtLines, sourceLines] = [built.split('\n'), source.split('\n')]
       // Where a type was, a semicolon or a moved bracket may keep the statement's meaning.
