@@ -178,19 +178,16 @@ async function upload({ bytes, kbit }: Of<'upload'>): Promise<void> {
   await ann.haveGap('dropped', 6_000)
 
   const sent = share()
-  const { lock, write } = await ann.page.evaluate(async () => {
+  // A lone page's lock waits for the copy that has it, and so for the photos (X13). Her writes go on beside it.
+  await ann.page.evaluate(async () => {
     const { room } = window
-    const timed = (call: Promise<unknown>, start = performance.now()) => call.then(() => performance.now() - start)
-    // The first writes can get into a draft, so she goes on writing until her lock is answered.
-    const writes = [timed(room.store.set('title', 0))]
-    const timer = setInterval(() => writes.push(timed(room.store.set('title', writes.length))), 1_000)
-    const lock = await timed(room.locks.request('pen', () => {}))
-    clearInterval(timer)
-    return { lock, write: Math.max(...(await Promise.all(writes))) }
+    room.locks.request('pen', () => {}).catch(() => {})
+    // The first writes can get into a draft, so she writes for some seconds.
+    for (let count = 0; count < 5; count++)
+      await Promise.all([room.store.set('title', count), new Promise((resolve) => setTimeout(resolve, 1_000))])
   })
   const longest = (share() - sent) / (1 - sent)
-  console.log(`the lock waits ${lock | 0} ms, and a write up to ${write | 0} ms: ${longest.toFixed(2)} of the upload`)
-  expect(longest, 'the share of the rest of the upload for which a call has waited').toBeLessThan(0.5)
+  expect(longest, 'the share of the rest of the upload for which her writes have waited').toBeLessThan(0.5)
 
   ann.limitUpload(1_000_000)
   await ann.saved()

@@ -37,7 +37,7 @@ function addStalls(count: number): void {
 }
 
 function addUpload(bytes: number, kbit: number): void {
-  stories[`[X10] after a stall of 6 s, no call waits for an upload of ${bytes / 1e6} MB at ${kbit} kbit/s`] = {
+  stories[`[X10] after a stall of 6 s, no write waits for an upload of ${bytes / 1e6} MB at ${kbit} kbit/s`] = {
     kind: 'upload',
     bytes,
     kbit,
