@@ -5,6 +5,7 @@ import {
   type Lock,
   LockLostError,
   type Room,
+  RoomLeftError,
   StaleFenceError,
   UnsentWorkError,
 } from '../../../src/index.js'
@@ -479,6 +480,8 @@ export class Tab {
     clearInterval(provider.awareness._checkInterval)
     this.#providers.set(name, provider)
     await provider.loaded
+    // The end of the room ends that wait too, and no person types into a page that has left.
+    if (this.#isLeaving) throw new RoomLeftError()
     return provider.doc
   }
 
