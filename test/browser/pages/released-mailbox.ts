@@ -13,7 +13,7 @@ export interface Plan {
   readonly addsPhoto?: boolean
   /** Opens a document, and appends this. */
   readonly types?: string
-  /** The box takes no copy, so the visit ends when its work is on the disk, and does not leave. */
+  /** The box takes no copy after the count, so the visit ends when its work is on the disk, and does not leave. */
   readonly isRefused?: boolean
 }
 
@@ -31,6 +31,7 @@ const { hasUnsentWork, mailbox, observeMailbox, observeSaving } = { ...entry }
 async function countVisit(options: { signaling: string; secret: string; copies: Copies; plan?: Plan | undefined }) {
   const { signaling, secret, copies, plan } = options
   let downloads = 0
+  let isRefused = false
   const storage = mailbox({
     list: async () => Object.keys(copies),
     async get(_box, id) {
@@ -38,7 +39,7 @@ async function countVisit(options: { signaling: string; secret: string; copies: 
       return copies[id] && new Uint8Array(copies[id])
     },
     async put(_box, id, bytes, replaces) {
-      if (plan?.isRefused) throw new Error('the test refuses this copy')
+      if (isRefused) throw new Error('the test refuses this copy')
       for (const old of replaces) delete copies[old]
       copies[id] = [...bytes]
     },
@@ -48,6 +49,7 @@ async function countVisit(options: { signaling: string; secret: string; copies: 
   const room = await join('trip', { ...mode, signaling, secret, mailbox: storage, linger: 0 })
   if (plan?.addsPhoto) await room.store.set('photo', crypto.getRandomValues(new Uint8Array(60_000)))
   const visits = await room.counter('visits').add(1)
+  isRefused = plan?.isRefused === true
   const provider = plan?.types === undefined ? undefined : new ComityProvider(room, 'note', new Doc())
   await provider?.loaded
   const text = provider?.doc.getText()
