@@ -29,5 +29,8 @@ export function privateRoomIn(fragment: string): { name: string; secret: string 
 
 /** Lets the links with `data-keeps-room` lead to the room of this page's address. */
 export function keepRoomInLinks(): void {
-  for (const link of document.querySelectorAll<HTMLAnchorElement>('a[data-keeps-room]')) link.hash = location.hash
+  for (const link of document.querySelectorAll<HTMLAnchorElement>('a[data-keeps-room]')) {
+    link.hash = location.hash
+    link.dataset['keepsRoom'] = 'kept'
+  }
 }
