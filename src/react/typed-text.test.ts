@@ -1,5 +1,5 @@
 // @vitest-environment jsdom
-/** One table for `editKey` and `useEdit` without options: a person's text is stored or listed, whatever comes between. */
+/** One table for `editKey` and `useEdit` without options: a person's text is stored or listed, also after a fault or a colleague's write. */
 import { createElement as h } from 'react'
 import { describe, expect, it } from 'vitest'
 import { everyNth } from '../../test/thorough.js'

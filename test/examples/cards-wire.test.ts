@@ -34,7 +34,7 @@ it('no phone is sent another hand, the deck, the seed or a ticket: in moves, ref
   const tickets = dealer.game.confirmed.tickets as Tickets
   const port: GuestPort<unknown, unknown> = Reflect.get(dealer.game, guestPortKey)
 
-  /** Whatever happens in these steps, a phone is sent only cards of its own hand, and the top card. */
+  /** In each of these steps, a phone is sent only cards of its own hand, and the top card. */
   async function check<T>(steps: () => Promise<T>): Promise<T> {
     const before = dealer.game.confirmed
     const result = await steps()

@@ -95,7 +95,7 @@ class Writer {
   }
 
   async #change(add: (marks?: Marks) => Marks) {
-    // An edit that resumes shows its own text instead, whatever is confirmed (S18).
+    // An edit that resumes shows its own text instead of the confirmed value (S18).
     this.#edit ??= editKey<Marks>(this.#room.store, 'edited', { resume: false })
     this.#edit.update(add)
     for await (const state of this.#edit) {
