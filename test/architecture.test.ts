@@ -1,4 +1,4 @@
-/** The table of wire items and the diagrams of docs/internals/architecture.md agree with the sources. */
+/** The table of wire items and the diagrams of src/architecture.md agree with the sources. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
@@ -23,12 +23,12 @@ it('the table of wire items has each item once', () => {
 it.each(rows)('the row of $type has files and rules that exist', (row) => {
   expect(row.files).not.toEqual([])
   expect(row.files.filter((file) => !existsSync(join(root, 'src/host', file)))).toEqual([])
-  expect(found(read('docs/internals/protocol.md'), /^### (\w+):/gm)).toEqual(expect.arrayContaining(row.rules))
+  expect(found(read('src/protocol.md'), /^### (\w+):/gm)).toEqual(expect.arrayContaining(row.rules))
 })
 
 it('each method and function of the diagrams exists', () => {
   const sources = [...readSources().values()]
-  const diagrams = found(read('docs/internals/architecture.md'), /```mermaid(.*?)```/gs).join()
+  const diagrams = found(read('src/architecture.md'), /```mermaid(.*?)```/gs).join()
   const methods = found(diagrams, /\b([A-Z]\w+\.\w+)/g)
   const exists = (name: string): boolean => {
     const [owner, method] = name.split('.')

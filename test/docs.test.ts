@@ -37,16 +37,16 @@ it('every path that a page names exists, with its heading', () => {
   expect(paths.filter((path) => !isWritten(path) && !leadsSomewhere(root, 'README.md', path))).toEqual([])
 })
 
-it('docs/internals/protocol.md has every rule that the sources cite', () => {
-  const rules = found('docs/internals/protocol.md', /^### (\w+):/gm)
+it('src/protocol.md has every rule that the sources cite', () => {
+  const rules = found('src/protocol.md', /^### (\w+):/gm)
   const sources = filesIn('src').filter((file) => file.endsWith('.ts'))
   const cited = sources.flatMap((file) => found(file, /[[(]([A-Z]\d{1,2})[\]),]/g).map((rule) => ({ file, rule })))
   expect(cited).not.toEqual([])
   expect(cited.filter(({ rule }) => !rules.includes(rule))).toEqual([])
 })
 
-it('docs/internals/protocol.md has every rule that the title of a test cites', () => {
-  const rules = found('docs/internals/protocol.md', /^### (\w+):/gm)
+it('src/protocol.md has every rule that the title of a test cites', () => {
+  const rules = found('src/protocol.md', /^### (\w+):/gm)
   const cited = [...titledFiles()].filter(([id]) => /^[A-Z]/.test(id))
   expect(cited).not.toEqual([])
   expect(cited.filter(([rule]) => !rules.includes(rule))).toEqual([])

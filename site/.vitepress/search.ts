@@ -27,7 +27,7 @@ export const search: DefaultTheme.LocalSearchOptions = {
         // The full name of a member, such as `store.get`, means that member, whatever the guide says of it.
         const names = String(stored?.['title']).toLowerCase().split('.')
         if (names.length > 1 && [term, `${term}s`].includes(`+${names.slice(-2).join('')}`)) return 4
-        const ofPart = /\/(repository|internals)\//.test(id) ? 0.5 : /\/guide\/[^/]*$/.test(id) ? 2 : 1
+        const ofPart = /\/repository\//.test(id) ? 0.5 : /\/guide\/[^/]*$/.test(id) ? 2 : 1
         const above = stored?.['titles'] as string[] | undefined
         return ofPart * ([1.5, 1][above?.length ?? 0] ?? 0.5)
       },

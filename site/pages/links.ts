@@ -32,9 +32,9 @@ export function targetOf(source: string, link: string): string {
   return existsSync(join(root, readme)) ? readme : path
 }
 
-/** A path in backticks that names a README, `CONTRIBUTING.md` or a file of the demo, and is not the text of a link. */
+/** A path in backticks that names a Markdown file outside the package or a file of the demo, and is not the text of a link. */
 const namedPath =
-  /`((?:(?:bench|demo|site|src|test)\/[\w/-]*README|CONTRIBUTING)\.md(?:#[\w-]+)?|demo\/[\w/-]+\.ts)`(?![^[\n]*\]\()/g
+  /`((?:(?:bench|demo|site|src|test)\/[\w/-]+|CONTRIBUTING)\.md(?:#[\w-]+)?|demo\/[\w/-]+\.ts)`(?![^[\n]*\]\()/g
 
 /** A page of the package names a file outside the package by its path. The site has that file, so the path becomes a link. */
 export function linkPaths(markdown: string, source: string): string {

@@ -6,7 +6,7 @@ export interface Mutant {
   /** Stands exactly once in that file. */
   readonly find: string
   readonly replace: string
-  /** Rules of `docs/internals/protocol.md` that it violates; none if it only violates Raft itself. */
+  /** Rules of `src/protocol.md` that it violates; none if it only violates Raft itself. */
   readonly cites: readonly string[]
 }
 

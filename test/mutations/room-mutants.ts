@@ -1,5 +1,5 @@
 /**
- * What docs/internals/protocol.md forbids around the core: in the host, the machine, the links and the page's side. Each bug is the obvious thing, planted
+ * What src/protocol.md forbids around the core: in the host, the machine, the links and the page's side. Each bug is the obvious thing, planted
  * alone, and the tests that it names have to see it. What no snippet can express is planted into runs of the simulator (test/simulation/planted.ts).
  */
 export interface RoomMutant {
@@ -9,7 +9,7 @@ export interface RoomMutant {
   /** Stands exactly once in that file. */
   readonly find: string
   readonly replace: string
-  /** What it violates: ids of docs/internals/protocol.md. */
+  /** What it violates: ids of src/protocol.md. */
   readonly cites: readonly string[]
   readonly tests: {
     /** In the repository. */

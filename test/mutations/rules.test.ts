@@ -19,7 +19,7 @@ const withoutCode: Readonly<Record<string, string>> = {
   K14: "It says that no code checks a member's rights or claims, so there is no guard to take out.",
 }
 
-const protocol = readFileSync(join(root, 'docs/internals/protocol.md'), 'utf8')
+const protocol = readFileSync(join(root, 'src/protocol.md'), 'utf8')
 const rules: string[] = protocol.match(/(?<=^### )[A-Z]+\d+\b/gm) ?? []
 const withCode = rules.filter((rule) => !(rule in withoutCode))
 const planted = new Set([

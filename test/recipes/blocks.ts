@@ -11,7 +11,7 @@ export interface Block {
 }
 
 /** The folders of `docs/`, one for each kind of reader. */
-const parts = ['guide', 'reference', 'servers', 'internals']
+const parts = ['guide', 'reference', 'servers']
 
 /** The README and the written pages of the manual, as paths from the root. The API index is generated, and is left out. */
 export function docPages(): string[] {

@@ -140,7 +140,7 @@ async function checkLlms(url: string): Promise<void> {
 
 /** The sidebar has every page of the folders of `docs`, and diagrams are drawn. */
 async function checkNavigation(page: Page): Promise<void> {
-  await page.goto('internals/architecture.html')
+  await page.goto('repository/src/architecture.html')
   await expect(page.locator('.diagram svg').first()).toBeVisible()
   await expect(page.locator('pre.diagram')).toHaveCount(0)
   const listed = await page.locator('.VPSidebar a').evaluateAll((links) => links.map((a) => a.getAttribute('href')))

@@ -1,4 +1,4 @@
-/** Prints each step of a newcomer's join with its time in round trips since the page's first byte: the chain of docs/internals/benchmarks.md. */
+/** Prints each step of a newcomer's join with its time in round trips since the page's first byte: the chain of docs/reference/benchmarks.md. */
 import { decodeFrame, type Item } from '../../../src/host/wire/frame.js'
 import { distance, type HomePage, situation, stun } from '../lab/index.js'
 import type { Seen } from '../lab/page.js'
