@@ -8,9 +8,6 @@ import { addressOf, linksIn, placeOf, targetOf } from './links.js'
 
 type Item = DefaultTheme.SidebarItem
 
-/** The parts of the sidebar that an app's developer can skip. The format lists such pages under "Optional". */
-const optionalParts = ['Internals']
-
 export interface Site {
   readonly title: string
   readonly description: string
@@ -37,15 +34,13 @@ function indexOf({ title, description, base, parts }: Site): string {
   const listOf = (items: readonly Item[]): string[] =>
     items.flatMap(({ text, link, items = [] }) => (link ? `- [${text}](${base}${link.slice(1)})` : listOf(items)))
   const sectionOf = (heading: string, items: readonly Item[]): string => `## ${heading}\n\n${listOf(items).join('\n')}`
-  const isOptional = ({ text = '' }: Item): boolean => optionalParts.includes(text)
   const overview = { text: 'What Comity is, its limits, and how to install it', link: `/${placeOf('README.md')}` }
   const blocks = [
     `# ${title}`,
     `> ${description}`,
     "The package `comity` in the npm registry is another project's. An app that has Comity installed also has the manual of that release, in `node_modules/comity/docs`.",
     sectionOf('Overview', [overview]),
-    ...parts.filter((part) => !isOptional(part)).map(({ text = '', items = [] }) => sectionOf(text, items)),
-    sectionOf('Optional', parts.filter(isOptional)),
+    ...parts.map(({ text = '', items = [] }) => sectionOf(text, items)),
   ]
   return `${blocks.join('\n\n')}\n`
 }

@@ -17,12 +17,21 @@ import { NodePlatform, type NodeSettings } from './platform.js'
 /** The options that only a browser has. */
 const browserOnly = ['worker', 'links', 'channels', 'storage'] as const
 
-/** The options of a page, without those that only a browser has. `linger` is 0 by default. */
+/**
+ * The options of a page, without those that only a browser has. `linger` is 0 by default.
+ *
+ * The URLs of `signaling` must be absolute.
+ */
 export interface NodeJoinOptions<P = DeclaredState> extends Omit<JoinOptions<P>, (typeof browserOnly)[number]> {
   /**
    * Where the peer stores its identity, its log and the variables: a path on a local disk, created
    * if it is missing. It takes any number of rooms, and one process at a time. Needs the package
    * `lmdb`. Default: in memory, as with `storage: 'memory'` in a page.
+   *
+   * The peer flushes each write, regardless of `durability`, and the files have the mode 0600. `join` waits 2 s for
+   * another process to free the directory. `room.settings.storage` is `'indexeddb'`, as for each peer with a disk.
+   *
+   * A peer in memory votes only in a room that was founded in memory, and is a new peer after a restart.
    */
   directory?: string
   /**
@@ -33,6 +42,8 @@ export interface NodeJoinOptions<P = DeclaredState> extends Omit<JoinOptions<P>,
   /**
    * True: direct links are required, which need the package `node-datachannel` and the main thread. False:
    * the signaling server carries all frames, encrypted. Default: direct links where they are possible.
+   *
+   * In a worker thread, `true` or `serverRelay: false` makes `join` reject with `UnsupportedError`.
    */
   webrtc?: boolean
 }

@@ -69,7 +69,7 @@ it("[W6] an ended login reads and writes no more and keeps its copy, and the use
   })
   onTestFinished(() => server.close())
   const address = await roomAddress('plans', secret)
-  const app = { server, deleteSession: (id: string) => sessions.delete(id), roomsOf: () => [address] }
+  const app = { server, deleteSession: (id: string) => sessions.delete(id), addressesOf: () => [address] }
   const endLogin = await evaluate<(session: object) => Promise<void>>(blockOf(manual, 'endLogin'), app, 'endLogin')
   async function open(id: string) {
     const [directory, rooms] = [temporaryPath(), [] as Room[]]

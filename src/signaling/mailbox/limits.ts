@@ -1,14 +1,29 @@
 /** The limits of a server's mailboxes (X5). */
 
-/** Each is a positive integer. A refusal names its limit. */
+/**
+ * Each is a positive integer. A refusal names its limit.
+ *
+ * The `reason` of the page's `MailboxError` is `too-large` for `copyBytes`, and `unreachable` for `requests`,
+ * `transferBytes` and `stalledMs`. For the other limits it is `limit`.
+ */
 export interface MailboxLimits {
   /** The bytes of one copy. Default: 8 MiB. */
   copyBytes?: number
   /** The copies in one box. Default: 32. */
   copies?: number
-  /** The boxes of one room. Its pages use one. Default: 2. */
+  /**
+   * The boxes of one room. Its pages use one, and its versions the second. Default: 2.
+   *
+   * A client that may enter a room can take both places before the room's first copy arrives. `deleteMailbox` frees
+   * them.
+   */
   roomBoxes?: number
-  /** The bytes of all copies. A full server still takes a copy that is no larger than those it replaces. Default: 10 GiB. */
+  /**
+   * The bytes of all copies. A full server still takes a copy that is no larger than those it replaces. Default: 10
+   * GiB.
+   *
+   * Each file and folder counts as at least 4 KiB.
+   */
   bytes?: number
   /**
    * A box is deleted after this long without a use, ms, and no earlier. Only the time in which the server runs counts.
@@ -17,11 +32,23 @@ export interface MailboxLimits {
   unusedMs?: number
   /** The boxes that one network address may begin in a day. Default: 1,000. */
   addressBoxesPerDay?: number
-  /** The bytes by which one network address may let boxes grow in a day. Default: 256 MiB. */
+  /**
+   * The bytes by which one network address may let boxes grow in a day. Default: 256 MiB.
+   *
+   * A copy of 101 KB that replaces one of 100 KB counts 1 KB. A restart of a Node server begins the day anew.
+   */
   addressBytesPerDay?: number
-  /** An upload is refused after this long without a byte, ms. Default: 15,000. */
+  /**
+   * An upload is refused after this long without a byte, ms. Default: 15,000.
+   *
+   * The same holds for one that lags this long behind 5 KB/s. A download has four times as long for each 256 KiB.
+   */
   stalledMs?: number
-  /** The bytes in memory of all uploads and downloads under way. One network address gets half. Default: 64 MiB. */
+  /**
+   * The bytes in memory of all uploads and downloads under way. One network address gets half. Default: 64 MiB.
+   *
+   * A further copy waits for half of `stalledMs`, and is then refused.
+   */
   transferBytes?: number
   /** The requests under way. Default: 1,024. */
   requests?: number

@@ -5,14 +5,24 @@ import type { MailboxLimits } from './limits.js'
 /** Has either `directory` or `storage`. */
 export type MailboxOptions = { readonly limits?: MailboxLimits } & (
   | {
-      /** The folder for the copies, which one process uses. Created if missing. */
+      /**
+       * The folder for the copies, which one process uses. Created if missing.
+       *
+       * It has a folder for each box, and a file for each copy. A box with several copies also has the file `order`.
+       * `usage.json` counts how long each box has been unused, so an old backup or a wrong clock expires no box.
+       */
       readonly directory: string
       readonly storage?: undefined
     }
   | {
       /**
-       * A storage that several processes can share, such as an object store. Its boxes have 64 hex digits. Its own
+       * A storage that several processes can share, such as a table. Its boxes have 64 hex digits. Its own
        * quota and expiry take the place of the limits `bytes`, `roomBoxes` and `unusedMs`.
+       *
+       * - `list` has to show the box at one instant, with each `put` that has resolved in any process.
+       * - A `put` over a copy of the same id keeps that copy's place in the order.
+       * - The server has checked access, limits and the copy's hash, and `replaces` never has `id`.
+       * - A call fails if it takes longer than `stalledMs`.
        */
       readonly storage: MailboxStorage
       readonly directory?: undefined

@@ -12,6 +12,9 @@ export interface SignalingLimits {
   /**
    * Different rooms that the pages of one address are in. Default: four times `connectionsPerAddress`,
    * and at least `roomsPerSocket`.
+   *
+   * It also bounds the names that the keepers of one address hold, as `rooms` does for all of them. Beyond either, the
+   * address with the most loses its oldest name.
    */
   roomsPerAddress: number
   rooms: number
@@ -46,7 +49,11 @@ export interface SignalingLimits {
    * may be reloading. After that the next peer to arrive founds the room anew.
    */
   roomLeftMs: number
-  /** Relayed bytes of one room: the steady rate, and how many may come on top of it. */
+  /**
+   * Relayed bytes of one room: the steady rate, and how many may come on top of it.
+   *
+   * A packet counts as at least 256 bytes. A page that was disconnected for a quota relays nothing for 10 s.
+   */
   relayBytesPerSecond: number
   relayBytesBurst: number
   /** The same for one address, over all its rooms. */

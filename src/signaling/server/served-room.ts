@@ -37,6 +37,9 @@ export interface ServedRoom {
   /**
    * Opens a Yjs document from the keeper's disk, until the room closes. Rejects with `TypeError` or `LimitExceededError`
    * for a wrong name, with `StorageError` without the package `y-protocols`, and with the reason of `signal`.
+   *
+   * The edits of the app and of guests count towards the same limits as those of pages. With `voters: 'keepers'`, a
+   * page's typing may arrive 0.7 s late and without cursors, until a guest has come or the app has read `awareness`.
    */
   readonly document: <D extends object = object>(name: string) => Promise<ServedDocument<D>>
   /** Aborts when the room closes. Also aborts when a fault replaces the peer or a document, and then `serve` runs again. */
