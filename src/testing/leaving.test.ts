@@ -1,4 +1,4 @@
-/** A write that was called goes on after `leave()`, and a release follows the updates that it fences. */
+/** A write that was called goes on after `leave()`, and a release follows the updates of its holder. */
 import { describe, expect, it } from 'vitest'
 import { everyNth } from '../../test/thorough.js'
 import { type ComityError, type JoinOptions, OutcomeUnknownError, type Room, type WriteOptions } from '../index.js'
@@ -268,11 +268,29 @@ describe('[S15] a release', () => {
     expect((await table.run(Promise.all([next, ...calls])))[0]).toBe(5)
   })
 
-  it('waits for no other update', async () => {
-    const { table, ben } = await annAndBen()
+  it.each([1, 200])('follows %i updates without a fence that its callback has not awaited', async (count) => {
+    const { table, ann, ben } = await annAndBen()
+    let next: Promise<number> | undefined
+    const updating = ben.locks.request('doc', () => {
+      next = ann.locks.request('doc', () => stored(ann))
+      for (let i = 0; i < count; i++) void ben.store.update<number>('k', increment, { batch: false })
+    })
+    await table.run(updating)
+    expect(await table.run(next as Promise<number>)).toBe(count)
+  })
+
+  it('by downgrade() follows them too', async () => {
+    const { table, ann, ben } = await annAndBen()
     const lock = await table.run(ben.locks.acquire('doc'))
+    const read = ann.locks.request('doc', { mode: 'shared' }, () => stored(ann))
     five(() => ben.store.update<number>('k', increment, { batch: false }))
-    await table.run(lock.release())
+    expect((await table.run(Promise.all([read, lock.downgrade()])))[0]).toBe(5)
+  })
+
+  it('waits for no update that was called before the grant', async () => {
+    const { table, ben } = await annAndBen()
+    for (let i = 0; i < 10; i++) void ben.store.update<number>('k', increment, { batch: false })
+    await table.run(ben.locks.request('doc', () => {}))
     expect(ben.unsaved.current).toBeGreaterThan(2)
   })
 
