@@ -110,6 +110,31 @@ describe('[S19] a lasting vote', () => {
     expect(await done(Promise.all([ben.move('paper'), ...hers]))).toEqual([first, first, first])
   })
 
+  it.each([
+    ['counts for the round that the view then shows, also after its tab', false],
+    ['counts for no later round', true],
+  ])('that is called offline before the view has loaded %s', async (_title, goesOn) => {
+    const { ann, ben, sit, open, options, doubles, network, done } = await pair('ben')
+    ann.page.close()
+    doubles.setLine('ann', 'offline')
+    await network.advance(15_000)
+    if (goesOn) await done(Promise.all([ben.move('paper'), (await sit('tablet', 'ann')).move('paper')]))
+    const { room, page } = await open('ann', { onWaiting() {} })
+    const barrier = room.barrier<string>('match', options)
+    const view = barrier.observe()
+    view.subscribe(() => {})
+    const hers = barrier.wait({ value: 'rock' }).catch((error) => error)
+    await done(view.loaded)
+    await network.advance(10_000)
+    expect(view.current.phase).toBe(1)
+    if (!goesOn) page.close()
+    doubles.setLine('ann', 'up')
+    if (!goesOn) await sit('ann')
+    await network.advance(20_000)
+    expect(ben.moved()).toEqual(goesOn ? [] : ['ann'])
+    if (goesOn) expect(await done(hers)).toMatchObject({ phase: 1 })
+  })
+
   it('outlasts `leave()` in the same task', async () => {
     const { ann, ben, network, done } = await pair('ben')
     const hers = ann.move('rock')
