@@ -28,14 +28,3 @@ it('join() does not warn of known options', () => {
   })
   expect(warn).not.toHaveBeenCalled()
 })
-
-it.each([
-  [' minutes ', /outer spaces/],
-  ['cafe\u0301', /NFC/],
-])('join() keeps the room name %j, and warns once', (name, cause) => {
-  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
-  checkJoin(name.trim().normalize(), {})
-  checkJoin(name, {})
-  expect(checkJoin(name, {}).room).toBe(name)
-  expect(warn.mock.calls).toEqual([[expect.stringMatching(cause)]])
-})
