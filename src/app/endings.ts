@@ -23,6 +23,9 @@ export interface RemoveOptions {
  * and the page then goes on with the new link by itself. Rejects with `RemovedError` if another member was first, with
  * `StorageError` if the browser cannot store the link, and with `TypeError` for a room with the option `secret` or `token`,
  * or with other signaling than its mailbox's server.
+ *
+ * The page ends its direct links, and goes on without a reload. If other people were present, their locks end a lease
+ * later. A program that uses `join` passes the digits after the link's `-` as the result of its `token`.
  */
 export async function replaceLink<P, S>(room: Room<P, S>): Promise<string> {
   await doorOf(room).replace()

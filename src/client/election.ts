@@ -59,7 +59,13 @@ export interface LeadOptions<A = Value> extends Pick<StandOptions<A>, 'score' | 
   onError?: (error: unknown, leadership: Leadership) => void
 }
 
-/** What the leader of an election holds. No other peer leads until it has ended. */
+/**
+ * What the leader of an election holds. No other peer leads until it has ended.
+ *
+ * The `reason` of its loss is `revoked` if another candidate leads, `left` if the page has left or entered the
+ * back/forward cache, `expired` after its lease, and `reset` after a merge. If a silent page was also `room.leader`,
+ * its lease may count from the moment that the room has a new one.
+ */
 export interface Leadership extends HoldEvents, AsyncDisposable {
   /** The name of the election. */
   readonly name: string
@@ -117,6 +123,10 @@ export interface ElectionView extends Liveness {
 /**
  * Chooses one peer to lead the others. A room can have 256 elections of 256 candidates
  * (`LimitExceededError`).
+ *
+ * A candidate that is silent for the room's lease is withdrawn, and stands again with its latest score when it is
+ * back. It loses its waiting time and its anointment. A handover that has begun is finished even if the old leader's
+ * score recovers.
  */
 export interface Election {
   readonly name: string

@@ -62,7 +62,17 @@ export interface WorkOptions<T = Value> extends Pick<TakeOptions, 'lease' | 'tri
   onError?: (error: unknown, task: Task<T>) => void
 }
 
-/** A task that this page works on. No other page of its history gets it until it is released or lost. */
+/**
+ * A task that this page works on. No other page of its history gets it until it is released or lost.
+ *
+ * A lost task's `signal` has a `TaskLostError` with the `reason`:
+ * - `left`: the page has left, closed, or entered the back/forward cache. That uses no try.
+ * - `expired`: the page was silent for its lease. That uses a try.
+ * - `revoked`: the key was deleted, or was written and so became a new task at the end of the queue.
+ * - `reset`: two copies of the room have merged. The task goes on if the merged store has its key.
+ *
+ * A waiting `take()` survives all of these as long as its page lives.
+ */
 export interface Task<T = Value> extends HoldEvents, AsyncDisposable {
   /** The key of the task in the store. */
   readonly key: string
@@ -165,6 +175,8 @@ export interface WorkQueue<T = Value> {
   /**
    * Gives new tries to the dead-lettered task with this key, or to all such tasks of the queue.
    * Resolves with their number.
+   *
+   * Writing a task's key has the same effect.
    */
   retry(key?: string): Promise<number>
   /** Shows the tasks, for a user interface. */

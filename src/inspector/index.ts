@@ -22,6 +22,10 @@ const slots = new Set<number>()
  *
  * Throws `TypeError` for wrong arguments. This module can be imported on a server; only the call
  * needs a page.
+ *
+ * Tab reaches every control, and Escape closes the panel. Keys that are pressed in the open panel do not reach the
+ * app. Its events from before this call go back to the start of the present worker. Its report shortens URLs to their
+ * scheme and host.
  */
 export function inspect<P, S>(room: Room<P, S>, options?: InspectOptions): Unsubscribe {
   const { target, open = false } = checkMembers(options, 'options') as InspectOptions

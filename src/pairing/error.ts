@@ -6,9 +6,10 @@ import { ComityError } from '../client/errors.js'
  * - `direction`: an answer was given for an invitation, or the reverse, or a page got its own invitation.
  * - `mismatch`: the answer belongs to another invitation.
  * - `used`: the invitation has served a device already.
- * - `expired`: the invitation is older than ten minutes, or too many later ones are open.
+ * - `expired`: the invitation is older than ten minutes, or 16 later invitations and answers are waiting. Only
+ *   `accept` reports this, because the clocks of two devices may differ.
  * - `no-network`: the browser has no network address to put into a code.
- * - `unreachable`: the codes are right, and no connection came up.
+ * - `unreachable`: the codes are right, and no connection came up within 20 s of `accept`.
  * - `closed`: `close()` was called.
  */
 export type PairingReason =

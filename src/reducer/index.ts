@@ -25,11 +25,20 @@ export interface ReplicateOptions<S, A> extends Rules<S, A> {
    * Guests count while they have the game open.
    * The room applies one such action for each change. A user counts as gone 5 s after its last page has left
    * the room, so a reload is no change. An action that `reduce` refuses is offered again after the next accepted one.
+   *
+   * Only the room's leader judges silence. If it does not run this reducer, as with a keeper, a silent page counts
+   * until its lease has ended, and for up to 5 s more. The action's `user` is that of the page that has reported the
+   * change.
+   *
+   * A merge removes no user. It calls this function with the users that the game lacks, so that these are seated
+   * before their moves.
    */
   readonly online?: (users: string[]) => A
   /**
    * Gets each entry of `dropped` once: an action of this page's user that was refused when no `dispatch` could reject any
    * more, as after a reload or a merge. Show it to the user. The entry is then dismissed, unless the function throws.
+   *
+   * On an `outdated` page the entry stays for the next page.
    */
   readonly onDropped?: (dropped: DroppedAction<A>) => void
   /**

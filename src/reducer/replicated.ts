@@ -44,7 +44,11 @@ export interface DroppedAction<A> {
 export interface Replicated<S, A> extends Loadable<S>, Disposable {
   /** The state after the actions that the room has agreed on. */
   readonly confirmed: S
-  /** How many actions of this page the room has not confirmed yet. The browser saves them, so they survive a reload. */
+  /**
+   * How many actions of this page the room has not confirmed yet. The browser saves them, so they survive a reload.
+   *
+   * A new tab also sends those of the browser's other tabs, and each counts once.
+   */
   readonly pending: number
   /** True if the game has a higher `version` than this page. The page keeps its last state and needs a reload. */
   readonly outdated: boolean
@@ -89,7 +93,13 @@ export interface Replicated<S, A> extends Loadable<S>, Disposable {
    * never twice. A page that was away gets the last 1,000 at most.
    */
   onAction(listener: (confirmed: ConfirmedAction<S, A>) => void, options?: { signal?: AbortSignal }): Unsubscribe
-  /** The states of this game that merges could not join with the room's. `writes` is the list of `room.unmerged`. */
+  /**
+   * The states of this game that merges could not join with the room's. `writes` is the list of `room.unmerged`.
+   *
+   * Such an entry has a key under `reducer/NAME/`, and the reason `changed`. Do not write these keys to the store. An
+   * entry with the reason `pending` still waits for a page that calls `replicate`, and `room.dismiss` hides it only
+   * until the next reload.
+   */
   unmergedStates(writes: readonly Unmerged[]): S[]
   /** Stops following the room, and ends all subscriptions. Unlike `leave()`, it discards unsent actions. The state stays in the room. */
   close(): void

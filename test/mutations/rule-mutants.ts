@@ -85,7 +85,7 @@ export const ruleMutants: readonly RoomMutant[] = [
   },
   {
     name: "the manual's move to a new secret leaves the data behind",
-    file: '../docs/reference/private-rooms.md',
+    file: '../docs/guide/private-rooms.md',
     find: 'await next.import(await room.export())',
     replace: '',
     cites: ['K13'],

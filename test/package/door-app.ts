@@ -66,7 +66,7 @@ async function append(name, more) {
 Object.assign(window, { roomAddress, serveGuests, visit, room, rooms, app, append, versions: keepVersions(room), finish: () => edit.finish() })
 ${bodyOf('docs/guide/backups.md', 'logOut')}
 const { forgetRoom, replaceLink, deleteRoom } = app
-window.replaceAndDelete = async () => {${bodyOf('docs/reference/private-rooms.md', 'deleteRoom')}
+window.replaceAndDelete = async () => {${bodyOf('docs/guide/private-rooms.md', 'deleteRoom')}
 return link }
 window.logOut = logOut
 `

@@ -1,7 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { blockOf, failing, failure, itRunsEveryBlock, threeTabs } from './harness.js'
 
-const manual = ['docs/guide/ballots.md', 'docs/reference/ballots.md']
+const manual = 'docs/guide/ballots.md'
 const twoPhases = blockOf(manual, "'schema'")
 const voter = () => ({ prepare: vi.fn((value: number): unknown => value), commit: vi.fn(), discard: vi.fn() })
 

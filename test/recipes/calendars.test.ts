@@ -3,7 +3,7 @@ import type { Booking } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { blankPage, blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const manual = ['docs/guide/calendars.md', 'docs/reference/calendars.md']
+const manual = 'docs/guide/calendars.md'
 const atZero = { Date: { now: () => 0 } }
 
 afterEach(() => void vi.unstubAllGlobals())

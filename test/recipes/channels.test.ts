@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { blankPage, blockOf, itRunsEveryBlock, threeTabs } from './harness.js'
 
-const manual = ['docs/guide/channels.md', 'docs/reference/channels.md']
+const manual = 'docs/guide/channels.md'
 const block = (quote: string) => blockOf(manual, quote)
 
 it('each reaction is shown by the other page, until that one leaves', async () => {

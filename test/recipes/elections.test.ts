@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const manual = ['docs/guide/elections.md', 'docs/reference/elections.md']
+const manual = 'docs/guide/elections.md'
 const leading = blockOf(manual, 'hardwareConcurrency')
 
 it('the first page hosts until it reloads, and then the next one', async () => {

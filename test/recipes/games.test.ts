@@ -184,12 +184,16 @@ const secret = await createSecret('party')
 /** A page with the party recipe. `isDeployed`: a later release of it, which gives five times the points. */
 async function party(network: TestNetwork, user: string, { isDeployed = false, hasMailbox = true } = {}) {
   const [tab, draw, showBanner, showError] = [network.page(user), vi.fn(), vi.fn(), vi.fn()]
-  const join = (name: string, options: JoinOptions) => tab.join(name, { ...options, user })
+  const goingOn: JoinOptions = hasMailbox
+    ? { mailbox: mailbox('/signal') }
+    : { partition: 'continue', continueAfter: 2_000 }
+  const onWaiting = () => showBanner('Looking for the others…')
+  const room = await tab.join('party', { secret, signaling: '/signal', user, onWaiting, ...goingOn })
+  room.observeStatus().subscribe(({ status }) => status === 'ready' && showBanner(''))
   const block = blockOf(reference, "'party'")
   let { text } = block
   if (isDeployed) text = text.replace('version = 1', 'version = 2').replace('{ 1: 1_000 }', '{ 1: 1_000, 2: 5_000 }')
-  if (!hasMailbox) text = text.replace("mailbox: mailbox('/signal')", "partition: 'continue', continueAfter: 2_000")
-  const given = { join, mailbox, secret, replicate, draw, showBanner, showError }
+  const given = { room, replicate, draw, showError }
   const answer = await evaluate<(text: string) => Promise<void>>({ ...block, text }, given, 'answer')
   return { tab, answer, draw, showBanner, showError, state: () => draw.mock.lastCall?.[0] }
 }

@@ -135,4 +135,7 @@ it('[U13] has the values of the limits', () => {
   ])
 })
 
-itRunsEveryBlock(manual)
+itRunsEveryBlock(manual, {
+  stayAwake: 'hidden-cards.test.ts runs it',
+  'createNetwork()': 'hidden-cards.test.ts runs it',
+})

@@ -20,7 +20,7 @@ await vi.hoisted(async () => {
   for (const name of ['window', 'document', 'navigator']) vi.stubGlobal(name, window[name])
 })
 
-const page = ['docs/guide/hidden-cards.md', 'docs/reference/guest-games.md']
+const page = ['docs/guide/hidden-cards.md', 'docs/reference/guests.md']
 const rulesAndView = () => evaluate<object>(blockOf(page, 'const rules'), {}, '{ rules, view, isGuestAction }')
 
 interface Table {
@@ -196,10 +196,10 @@ it('the test of the view passes, and fails for a view that returns the whole sta
 })
 
 it('[U13] the reference has the values of the limits', () => {
-  expect(tableOf('docs/reference/guest-games.md', 'Limits').map(([, value]) => Number(value))).toEqual([
+  expect(tableOf('docs/reference/guests.md', 'Limits of a game').map(([, value]) => Number(value))).toEqual([
     ...[limits.actionBytesMax / 1024, limits.pendingMax, limits.inFlightMax, limits.actionRate.perSecond],
     ...[limits.userAuthorRate.burst, limits.authorRate.burst, limits.droppedMax],
   ])
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(page, { 'const preview': 'guests.test.ts runs it' })

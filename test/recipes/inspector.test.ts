@@ -6,7 +6,7 @@ import { shown } from '../../src/inspector/text.js'
 import { abroad, visit } from '../scenario/apart.js'
 import { blockOf, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
 
-const manual = ['docs/guide/inspector.md', 'docs/reference/inspector.md']
+const manual = 'docs/guide/inspector.md'
 
 it('explains a join that does not finish', async () => {
   const story = new RecipeStory('inspect', abroad)

@@ -5,7 +5,7 @@ import { join as joinInNode } from '../../src/node/index.js'
 import { createPairing, type Pairing } from '../../src/pairing/index.js'
 import { blockOf, evaluate, guideOptions, itRunsEveryBlock } from './harness.js'
 
-const manual = ['docs/guide/pairing.md', 'docs/reference/pairing.md']
+const manual = 'docs/guide/pairing.md'
 
 /** A code on one device's screen, for the other one's camera. */
 function screen() {

@@ -3,7 +3,7 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { endings, Work } from './endings.js'
 import { blankPage, blockOf, failing, failure, itRunsEveryBlock, threeTabs, uncaughtErrors } from './harness.js'
 
-const manual = ['docs/guide/presence.md', 'docs/reference/presence.md']
+const manual = 'docs/guide/presence.md'
 const block = (quote: string) => blockOf(manual, quote)
 
 it.each(['reload', 'leave'] as const)('a cursor moves after a failed drawing, and goes with a %s', async (ending) => {

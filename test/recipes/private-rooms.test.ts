@@ -5,7 +5,7 @@ import { createSecret, type Room, roomAddress } from '../../src/index.js'
 import { mailbox } from '../../src/mailbox/index.js'
 import { blockOf, evaluate, guideOptions, itRunsEveryBlock, RecipeStory } from './harness.js'
 
-const manual = ['docs/guide/private-rooms.md', 'docs/guide/join.md', 'docs/reference/private-rooms.md']
+const manual = ['docs/guide/private-rooms.md', 'docs/guide/join.md']
 /** Checks name and secret as `join` does, and gives the address of the room. */
 const join = (name: string, { secret }: { secret: string }) => roomAddress(name, secret)
 

@@ -4,7 +4,7 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { scopeOf } from '../../src/simulation/users/user-tools.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const manual = ['docs/guide/queues.md', 'docs/reference/queues.md']
+const manual = 'docs/guide/queues.md'
 const batch = blockOf(manual, 'drained()')
 const ownLoop = blockOf(manual, 'for (;;)')
 const urls = Array.from({ length: 20 }, (_, i) => `/${i}`)

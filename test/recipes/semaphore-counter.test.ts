@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import { endings, Work } from './endings.js'
 import { blockOf, itRunsEveryBlock, threeTabs } from './harness.js'
 
-const manual = ['docs/guide/semaphore-counter.md', 'docs/reference/semaphore-counter.md']
+const manual = 'docs/guide/semaphore-counter.md'
 const block = (quote: string) => blockOf(manual, quote)
 
 it.each(endings)('a fourth download waits, and begins after %s', async (ending) => {

@@ -44,6 +44,11 @@ export interface Responder extends AsyncDisposable {
 /**
  * Lets peers agree on the value of a key. Its voters are the peers that respond to the key when the
  * ballot opens. A room can have 128 open ballots, and 256 responders.
+ *
+ * - A voter whose page dies stays a voter, and is `silent`. Without a `timeout` the ballot may then stay open until
+ *   its proposer withdraws it.
+ * - New ballots do not count a page that reloads, or that has been silent for its lease, until it is back.
+ * - If the proposer closes or is silent for its lease, the voters get `undecided` with the reason `withdrawn`.
  */
 export interface Ballots {
   /**

@@ -33,7 +33,18 @@ export interface Sent {
   readonly unknown: readonly string[]
 }
 
-/** Messages between the pages that are there now. They need no quorum, and are not stored. */
+/**
+ * Messages between the pages that are there now. They need no quorum, and are not stored.
+ *
+ * - A page searches for listening pages when it first uses a channel, and each time that its room becomes ready. A
+ *   `send` during that search resolves after it: in about two round trips, or several seconds if a member does not
+ *   answer. With `to` it resolves as soon as those pages have the message.
+ * - A slow receiver delays the promise of `send`, but not the delivery to other pages. A large message delays other
+ *   channels by a few round trips at most.
+ * - A message whose listener throws counts as delivered. One that cannot be decoded is reported as an uncaught
+ *   `ChannelError`, of which a Node peer only warns.
+ * - Messages do not wake an idle room.
+ */
 export interface Channel<T = Value> {
   /** The other pages that listen. */
   readonly peers: Observable<readonly ChannelPeer[]>
@@ -47,8 +58,8 @@ export interface Channel<T = Value> {
   /**
    * Sends a value to the `peers` of this moment, and right after the room is ready also to those that this page
    * is still finding. Resolves when each target has called its listeners or has no stream. Await it
-   * to send no faster than the targets read. With `partition: 'reopen'` it first waits while a visit is `joining`,
-   * for 12 s at most.
+   * to send no faster than the targets read. With a mailbox or `partition: 'reopen'` it first waits while a visit is
+   * `joining`, for 12 s at most.
    *
    * Rejects with `TypeError`, `RoomLeftError`, and `LimitExceededError`: for more than 32 MiB
    * encoded, or if the page's unsettled messages would be more than 4,096 or 64 MiB.

@@ -4,7 +4,13 @@ import { Hold, type HoldEvents, type HoldSource, type HoldState, type HoldTerms 
 import type { LockMeter, MeasuredPermit } from '../holds/metrics.js'
 import type { Loss } from '../holds/request.js'
 
-/** The permits that one `acquire` got. They are released together. */
+/**
+ * The permits that one `acquire` got. They are released together.
+ *
+ * When a short `lease` runs out, only that permit is lost. When the room gives up on the page, all its permits are
+ * lost, and its waiting requests move to the end of the line. `locks.waitGraph()` includes permits, and their waits
+ * and holds are measured like those of locks.
+ */
 export interface Permit extends HoldEvents, AsyncDisposable {
   /** The name of the semaphore. */
   readonly name: string

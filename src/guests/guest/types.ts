@@ -57,7 +57,11 @@ export interface VisitState {
 }
 
 export interface GuestGameOptions {
-  /** The `version` of the rules that this page was built for. Default: that of the first view. */
+  /**
+   * The `version` of the rules that this page was built for. Default: that of the first view.
+   *
+   * An action that a deploy overtakes goes through `migrateAction`, unless it was made before the page's first view.
+   */
   readonly version?: number | undefined
 }
 
@@ -82,6 +86,12 @@ export interface GuestGame<V, A> extends Loadable<V | undefined> {
    * not allowed or `reduce` fails on it, with `GameError` on an `outdated` page, with `TypeError` for an action that
    * cannot be stored, with `LimitExceededError` for more than 8 KiB or 100 pending actions, and with the error that
    * ends the visit. None of these changes the state. Only after `OutcomeUnknownError` may the action have counted.
+   *
+   * An action is sent again after a reload or a change of member. A fixed text may then stand in for the message of
+   * `reduce`. Its outcome is unknown if meanwhile the room has split, the game was deleted, or `mayAct` or
+   * `isGuestAction` has begun to refuse it. With `partition: 'continue'` or a second open tab, newer rules have that
+   * effect too. If `recover()`, or the `'continue'` of only some members, has split the room, such an action may have
+   * counted although it rejects as `outdated`.
    */
   dispatch(action: A): Promise<void>
   /**

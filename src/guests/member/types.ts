@@ -121,6 +121,10 @@ export interface Guests extends Disposable {
    *
    * Throws `TypeError`, also for a game, `LimitExceededError` for a name of more than 200 code units, and the code
    * `conflict` for a name that is shared already.
+   *
+   * A source may change its value in place before it calls its listeners, and `view` may fill one object for each
+   * guest. The keys of tickets and games are left out of a map of the store, also of one among the fields of your own
+   * source, but not deeper or in another form.
    */
   share<T>(name: string, source: Source<T>, options?: ShareOptions<T>): Subscription
   /**
@@ -159,6 +163,12 @@ export interface Guests extends Disposable {
    *
    * Resolves when a majority has the end. Rejects with `TypeError`, `RangeError`, `TicketError`, and as a write of
    * the store does.
+   *
+   * - Once a guest was told that its access has ended, a reload of the member does not undo that, even if the call has
+   *   rejected. With `storage: 'memory'` that needs another member that has heard of it.
+   * - With `keepGuests: true`, newcomers wait until the list is made. If the call rejects or its page closes, the next
+   *   member with a majority makes it. Guests that a cut-off member admits meanwhile stay.
+   * - An ended ticket that is not among the latest 50 is deleted, and then counts as `unknown`.
    */
   revoke(ticket: string, options?: RevokeOptions): Promise<void>
   /**

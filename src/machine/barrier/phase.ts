@@ -1,6 +1,6 @@
 /**
- * When a phase passes, and which parties belong to it. `docs/reference/barriers.md` has the rules and the
- * reason for each.
+ * When a phase passes, and which parties belong to it. The docstrings of `src/client/barrier.ts` have the rules
+ * and their reasons.
  */
 import type { CommandTarget, Turn } from '../define.js'
 import type { Outcome } from '../outcome.js'

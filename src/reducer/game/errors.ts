@@ -22,6 +22,9 @@ export class ActionRefusedError extends ComityError {
  * - `diverged`: another page has other rules under the same `version`, or `reduce` is not pure.
  * - `foreign-key`: the store has a key under the reducer's prefix that no reducer wrote.
  * - `unreadable`: the checkpoint in the store is damaged, or a later release wrote it.
+ *
+ * After `diverged`, each action has the result that its own page computed. A foreign key is ignored. After
+ * `unreadable` the page keeps its last state, and refuses to dispatch.
  */
 export type ReducerFault =
   | 'async'
@@ -52,6 +55,11 @@ export class ReducerError extends ComityError {
  * - `dropped`: `dropped` lists an action, and the app has not read that list.
  * - `unsaved`: the browser has not saved a pending action, so a reload would drop it.
  * - `inline`: the page calls `replicate` again and again, each time with a new `reduce`.
+ *
+ * After `migrate` and `outdated` the page keeps its last state, and refuses to dispatch. The stored game is unchanged.
+ *
+ * `unsaved` means that `localStorage` is full, forbidden or missing, or that the site's pending actions take 1,048,576
+ * characters of it, and those of this game 81,920.
  */
 export type GameFault = 'migrate' | 'outdated' | 'dropped' | 'unsaved' | 'inline'
 

@@ -21,7 +21,12 @@ export interface ActionContext {
    * Comity always gives it. It is optional only for a test that calls `reduce` with a context of its own.
    */
   readonly madeAt?: number
-  /** A number from 0 up to 1. Each call gives the next one. */
+  /**
+   * A number from 0 up to 1. Each call gives the next one.
+   *
+   * A pending action gets other numbers if an earlier one of its user is refused, or if another page begins the game
+   * first.
+   */
   readonly random: () => number
 }
 
