@@ -7,6 +7,8 @@ export interface Liveness {
    * last known state, which can be hours old. Subscribers hear of each change, except at `leave()`.
    *
    * Each view of a room has it. It is not enumerable, so a spread, JSON and `toEqual` leave it out.
+   *
+   * A guest does not get it either, and reads the `status` of its visit instead.
    */
   readonly isLive?: boolean
 }

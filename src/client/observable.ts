@@ -28,6 +28,8 @@ export interface Observable<T> {
    * Calls the listener with the present value, in a microtask, and then with each new one. Each
    * call carries `current`: if a listener changes the value, later listeners skip the old one. Ends
    * with a call of the result, or with `signal`. It is bound to its object, so it can be passed on.
+   *
+   * If the listener throws, the page reports an uncaught error, and the subscription continues. `room.leave()` ends it.
    */
   subscribe(listener: (value: T) => void, options?: { signal?: AbortSignal }): Unsubscribe
   /**
@@ -44,6 +46,10 @@ export interface Observable<T> {
  * The result of an `observe()` stops updating 5 s after its last subscriber, unless `current` is read
  * without one. The next `observe()` then returns a new object. The old one loads again when it is
  * used, and its `isLoaded` is false meanwhile.
+ *
+ * An `observe()` loads when this peer has caught up with the room. Without a quorum it loads from this browser's copy,
+ * or waits if there is none. Store keys that the copy has load even sooner, with their last known values. Views that
+ * one render opens load together, unless one waits while its peer catches up.
  */
 export interface Loadable<T> extends Observable<T> {
   /**

@@ -10,7 +10,11 @@ import { Binding } from './binding.js'
 const idleMax = 86_400_000
 
 export interface BindOptions {
-  /** Releases a field this long after its last change: 1 ms to a day. Default: 5,000 ms. */
+  /**
+   * Releases a field this long after its last change: 1 ms to a day. Default: 5,000 ms.
+   *
+   * Blur and a hidden page release it at once. Autofill, a paste and a drop are saved, and keep no lock.
+   */
   readonly idle?: number | undefined
   /** The text of the name tag on a field that another page has locked. Default: "Ann is editing". */
   readonly editing?: ((name: string) => string) | undefined
@@ -34,6 +38,9 @@ export interface BindOptions {
  * and key, an open edit goes on, also if the old binding has just been ended. So a `ref` may bind at each render.
  *
  * Throws `TypeError`, `RangeError` or `LimitExceededError` for a wrong argument.
+ *
+ * An edit of a record keeps the members that this page has no control for. A stored value of another type than its
+ * control's counts as missing. In a room of `join`, the name tag says "Anonymous".
  */
 export function bind<P, S>(element: HTMLElement, room: Room<P, S>, key: string, options?: BindOptions): () => void {
   // Not `instanceof`, which would refuse an element of a frame.

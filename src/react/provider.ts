@@ -47,6 +47,10 @@ let lastKey = 0
  * `worker`, are read at their latest. A failed join is thrown to the error boundary.
  *
  * The children are mounted anew for each room, so they never show the data of an earlier one.
+ *
+ * `secret: undefined` is a `TypeError`, so render the provider only once the app has the secret. It joins only once
+ * under StrictMode, and a write outlasts its unmount as it does `leave()`. Providers share a worker if their `worker`
+ * functions have the same source text. Views stay up to date under a hidden `Activity` if the provider is outside it.
  */
 export function RoomProvider(props: RoomProviderProps): ReactElement {
   const { children, fallback } = props

@@ -22,6 +22,12 @@ export type ReplicatedView<S, A> = Pick<
  *
  * Throws `MissingProviderError` and `TypeError`. What `replicate` throws, and a failed download of
  * the reducer's code, go to the error boundary.
+ *
+ * A hot reload gives the new rules to later actions. A higher `version` migrates the game, and a new `initial` needs a
+ * reload of the page. Components with different versions get a `TypeError`, but each may have its own `onError`,
+ * `onAction` and `onDropped`. The state machine closes when no component uses it and no action is pending.
+ *
+ * The reducer's code is downloaded at the first mount. Without a bundler, the import map then needs `valibot`.
  */
 export function useReplicated<S, A>(name: string, options: UseReplicatedOptions<S, A>): ReplicatedView<S, A> {
   const room = useRoomFor('useReplicated')

@@ -10,6 +10,9 @@ import type { Value } from './value.js'
  *   interface Register { store: { title: string; [key: `box/${string}`]: Box } }
  * }
  * ```
+ *
+ * A prefix gives the types of all declared keys that can begin with it. The compiler does not check whether a declared
+ * type can be stored. The exported type `Store` takes any key, and `Room['store']` is the declared one.
  */
 // biome-ignore lint/suspicious/noEmptyInterface: only an interface can be augmented
 export interface Register {}

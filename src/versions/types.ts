@@ -4,9 +4,18 @@ export interface VersionsOptions {
   /**
    * The least time between two versions that work causes, ms, from 1,000 to a day. A large room waits longer: a second
    * for each 500 bytes of its last version. Default: 120,000.
+   *
+   * Of several large deletions within this time, the largest and the latest are filed at its end or at `list()`, and
+   * "Saved" waits only for the disk. One that is twice as large is filed at once. If the deleting page keeps no
+   * versions, each other open page files its last capture before the loss.
    */
   every?: number | undefined
-  /** How long a version stays after the next one was filed, ms, from 1,000 to `Infinity`. Default: 30 days. */
+  /**
+   * How long a version stays after the next one was filed, ms, from 1,000 to `Infinity`. Default: 30 days.
+   *
+   * It stays for at least a tenth of that time after the next visit. Time is the server's `Date` header where the page
+   * can read that.
+   */
   keep?: number | undefined
   /** Gets each failure that no call rejects with, and each damaged version. Default: `console.warn`. */
   onError?: ((error: Error) => void) | undefined
@@ -59,6 +68,9 @@ export interface Versions {
    * and resolves with that version's id once the server has all writes: a restore of that id is the undo. It is not
    * atomic. If it rejects, as a write or a lock can, repeat it. The code is `update-refused` if others book without a
    * pause in a calendar that it changes.
+   *
+   * Within an hour on the same page, a repeat gives the undo of the first try. A booking that is made in the restore's
+   * last round trip is cancelled and kept in a version, so no slot gets double.
    */
   restore(id: string, options?: RestoreOptions): Promise<string>
 }

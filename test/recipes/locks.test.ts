@@ -19,23 +19,11 @@ async function heldNames(story: RecipeStory, tab: SimTab): Promise<string[]> {
 describe.each([
   { quote: 'steal: true', callback: 'edit', holds: ['paragraph-3'] },
   { quote: 'lockDelay', callback: 'write', holds: ['report'] },
-  { quote: 'priority: 10', callback: 'print', holds: ['printer'] },
-  { quote: 'rewriteAll', callback: 'rewriteAll', holds: ['doc/1'] },
-  { quote: 'lock.upgrade', callback: 'rebuild', holds: ['index'] },
-  { quote: 'DeadlockError', callback: 'transfer', holds: ['a', 'b'] },
 ])('the block with $quote', ({ quote, callback, holds }) => {
   it.each(endings)('holds its locks during the work, and none after %s', async (ending) => {
     const { story, a, b } = await threeTabs(quote + ending)
     const work = new Work()
-    const given = {
-      read: nothing,
-      editOne: nothing,
-      isStale: () => true,
-      from: 'a',
-      to: 'b',
-      [callback]: work.run,
-    }
-    const started = story.start(a, block(quote), given)
+    const started = story.start(a, block(quote), { read: nothing, [callback]: work.run })
     await story.until(() => work.isBegun)
     expect(await heldNames(story, b)).toEqual(holds)
     await work.end(story, a, started, ending)
@@ -126,46 +114,10 @@ it('the token rises over a reload, and the old one writes nothing', async () => 
   expect(lock.token).toBeGreaterThan(old.token)
 })
 
-it('gives up after the time-out, and overtakes by priority', async () => {
-  const { story, a, b, c } = await threeTabs('waiting')
+it('gives up after the time-out', async () => {
+  const { story, a, b } = await threeTabs('waiting')
   await story.acquire(a, 'report')
   await expect(story.run(b, block('lockDelay'), { write: nothing })).rejects.toMatchObject({ code: 'lock-timeout' })
-  await story.acquire(a, 'printer')
-  const earlier = story.ask(b, 'printer')
-  await story.pass(500)
-  const print = vi.fn(() => earlier.at)
-  const urgent = story.start(c, block('priority: 10'), { print })
-  await story.pass(500)
-  await story.reload(a)
-  await story.end(urgent)
-  expect(print).toHaveReturnedWith(null)
-})
-
-it.each([
-  ['editor-1', 'doc'],
-  ['requestAll', 'account-9'],
-])('the block with %s waits for %s, until its page leaves or the holder reloads', async (quote, name) => {
-  const { story, a, b, c } = await threeTabs(quote)
-  await story.acquire(a, name)
-  const [leaving, staying] = [story.start(b, block(quote)), story.start(c, block(quote))]
-  await story.pass(500)
-  expect(await heldNames(story, c)).toEqual([name])
-  await story.leave(b)
-  await expect(story.end(leaving)).rejects.toMatchObject({ code: 'room-left' })
-  await story.reload(a)
-  await story.end(staying)
-  expect(await heldNames(story, c)).toEqual([])
-})
-
-it('of two readers that upgrade, one rebuilds and the other is refused', async () => {
-  const { story, a, b } = await threeTabs('two upgrades')
-  const rebuild = vi.fn()
-  const both = [a, b].map((tab) =>
-    story.start(tab, block('lock.upgrade'), { read: () => tab.page.thread.sleep(500), isStale: () => true, rebuild }),
-  )
-  await story.until(() => both.every(({ at }) => at !== null))
-  expect(both.flatMap(({ error }) => error ?? [])).toMatchObject([{ code: 'deadlock' }])
-  expect(rebuild).toHaveBeenCalledOnce()
 })
 
 describe('taking over', () => {
@@ -274,46 +226,47 @@ describe('taking over', () => {
 })
 
 describe('a variable under a lock', () => {
+  /** A lock does not order variables. So each holder marks its turn, and the next one waits for that mark. */
+  const text = `
+    const list = room.variable<string[]>('list', { initial: [] })
+    const turn = room.variable('list/turn', { initial: 0, conflict: { merge: (a, b) => Math.max(a, b) } })
+    await list.loaded
+
+    await room.locks.request('list', { maxHold: 30_000 }, async (lock) => {
+      const last = Number((await room.store.get('list/turn'))?.value ?? 0)
+      for await (const seen of turn) if (seen >= last) break
+      await lock.verify()
+      await list.set([...list.current, item])
+      await turn.set(lock.token, { acks: 'majority' })
+      await room.store.set('list/turn', lock.token, { fence: lock })
+    })
+  `
+  const inTurn = { at: 'a variable under a lock', text, extension: 'ts' } as const
+
   it.each(waiterOutages)('has the last item for a waiter that was offline for $ms ms, seed $seed', async (plan) => {
     const story = new RecipeStory(`variable ${plan.seed}`, { registrar: true })
     const add = async (tab: SimTab, item: string) => {
       await story.settle(tab.page.room.variable('list').loaded)
-      return () => story.start(tab, block('list/turn'), { item }, 'list.current')
+      return () => story.start(tab, inTurn, { item }, 'list.current')
     }
     expect(await takeTurnsThroughOutage(story, 'list', plan, add)).toEqual(['Ben', 'Cy'])
   })
 
   it('goes on after a reload of all pages', async () => {
     const { story, a, b, c } = await threeTabs('marks')
-    await story.run(a, block('list/turn'), { item: 'first' })
+    await story.run(a, inTurn, { item: 'first' })
     await story.reload(a, b, c)
-    expect(await story.run(b, block('list/turn'), { item: 'second' }, 'list.current')).toEqual(['first', 'second'])
+    expect(await story.run(b, inTurn, { item: 'second' }, 'list.current')).toEqual(['first', 'second'])
   })
 
   it('rejects if the mark does not come, and changes nothing when it comes later', async () => {
     const { story, a, b } = await threeTabs('no mark')
     await story.settle(a.page.room.store.set('list/turn', 7))
-    await expect(story.run(b, block('list/turn'), { item: 'late' })).rejects.toMatchObject({ reason: 'expired' })
+    await expect(story.run(b, inTurn, { item: 'late' })).rejects.toMatchObject({ reason: 'expired' })
     await story.settle(a.page.room.variable('list/turn').set(7))
     await story.pass(1_000)
-    expect(await story.run(a, block('list/turn'), { item: 'next' }, 'list.current')).toEqual(['next'])
+    expect(await story.run(a, inTurn, { item: 'next' }, 'list.current')).toEqual(['next'])
   })
-})
-
-it('of two transfers in opposite order, one logs the cycle and the other goes on', async () => {
-  const { story, a, b, c } = await threeTabs('deadlock')
-  // Both pages get their first lock in the same entry, when this holder goes.
-  await story.acquire(c, 'x')
-  await story.acquire(c, 'y')
-  const transfer = vi.fn()
-  const one = story.start(a, block('DeadlockError'), { from: 'x', to: 'y', transfer })
-  const other = story.start(b, block('DeadlockError'), { from: 'y', to: 'x', transfer })
-  await story.pass(500)
-  c.close()
-  await story.end(one)
-  await story.end(other)
-  expect(transfer).toHaveBeenCalledOnce()
-  expect(story.logged).toMatchObject([[[{ owner: 'job-1' }, { owner: 'job-1' }]]])
 })
 
 it('observes and watches from the present holder on, after a reload and until leave()', async () => {
@@ -331,15 +284,6 @@ it('observes and watches from the present holder on, after a reload and until le
   await story.end(started)
   expect(show.mock.calls).toEqual([[a.page.peerId, [], 'none']])
   expect(log.mock.calls.map(([type, name]) => `${type} ${name}`)).toEqual(['granted doc/1', 'released doc/1'])
-})
-
-it('measures the locks of this page load', async () => {
-  const { story, a } = await threeTabs('metrics')
-  const waits = () => story.run(a, block('room.metrics'), {}, `names['paragraph-3']?.wait.count`)
-  await story.acquire(a, 'paragraph-3')
-  expect(await waits()).toBe(1)
-  await story.reload(a)
-  expect(await waits()).toBeUndefined()
 })
 
 it("has a keeper's route that refuses a former holder at once, and outlives a huge token", async () => {

@@ -321,8 +321,13 @@ it('tags and clicks lose nothing, and a text is asked about until a dialog answe
 
 it('the shopping list has a line once that two texts contain', async () => {
   const { story, a, b } = await threeTabs('shopping')
-  const open = (tab: SimTab) => story.run<Variable<string>>(tab, blockOf(manual, 'shopping'), {}, 'shopping')
-  const [one, other] = [await open(a), await open(b)]
+  const open = (tab: SimTab) =>
+    tab.page.room.variable<string>('shopping', {
+      conflict: {
+        resolve: ({ versions }) => [...new Set(versions.flatMap(({ value }) => value.split('\n')))].sort().join('\n'),
+      },
+    })
+  const [one, other] = [open(a), open(b)]
   await story.settle(Promise.all([one.loaded, other.loaded]))
   await story.settle(Promise.all([one.set('a\nb'), other.set('b\nc')]))
   await story.pass(1_000)

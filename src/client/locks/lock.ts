@@ -58,6 +58,8 @@ export interface Lock extends HoldEvents, AsyncDisposable {
    * Aborts with a `LockRevokedError` when another page asked for the lock back with `revoke`. The
    * error has the grace period. Finish the work and release the lock before `deadline`, or it is
    * lost then. Does not abort after a release or a loss.
+   *
+   * It can be aborted before the callback of `request` begins, so read `aborted` too.
    */
   readonly revoking: AbortSignal
   /**

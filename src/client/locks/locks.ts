@@ -49,6 +49,12 @@ export interface LockManager {
    * `AbortError` if the lock is stolen. Also rejects with `LockTimeoutError`, `LimitExceededError`,
    * `DeadlockError`, `NoQuorumError`, `RoomLeftError`, and with `LockLostError` as soon as the lock
    * is lost.
+   *
+   * As the specification requires, it refuses a name that begins with `-`, and a shared request waits behind an earlier
+   * exclusive one. An unknown option causes only a warning, since Web Locks ignore it.
+   *
+   * `room.leave()` releases the lock even while the callback runs. It first aborts `lock.signal`, and the call settles
+   * when the callback does.
    */
   request<T>(name: string, callback: (lock: Lock) => T | PromiseLike<T>): Promise<T>
   request<T, A = Value>(
@@ -104,6 +110,10 @@ export interface LockManager {
    * The grace period begins when the holder's peer has heard of it. A silent holder keeps the lock
    * until its lease has ended. Resolves when none of the asked holders has the lock any more. The
    * next request in the queue gets it; the caller has no advantage.
+   *
+   * A blocked holder gets the whole period once it runs again, unless its lease ends first. A second `revoke` can only
+   * shorten the period. If two pages take over at once, the first is asked to finish only if it already had the lock
+   * when the second `revoke` arrived.
    */
   revoke(name: string, options: RevokeOptions): Promise<void>
   /**

@@ -71,6 +71,10 @@ export interface WatchOptions {
    * with the whole present state. Default: begins with the changes after this call, by this peer's
    * copy. While a page that returns is still joining, 0 gives the state of its mailbox's copy, and
    * a second resync follows when the room is ready. Once views show that copy, so does the default.
+   *
+   * During a resync, store `position` and not `revision`: each key there has the revision of its last write, and a
+   * watch from that would repeat changes. After a merge, a watch detects a position beyond the new history, but not one
+   * within it.
    */
   from?: number | WatchPosition
   /** When it aborts, the iterator throws its reason. */

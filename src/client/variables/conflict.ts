@@ -31,6 +31,10 @@ export interface VariableConflict<T> {
  *
  * If a function throws, rejects or returns undefined, this is reported as an uncaught error of the
  * page, and the newest version counts.
+ *
+ * Before a page calls `resolve`, it waits up to 2 s for the edits of all linked peers. Several pages can answer at
+ * once. If one answer was made from `a` and `b`, and another from `b` and `c`, `resolve` gets both answers, so it has
+ * to keep each part once. Until the next `set`, the note of an answer's edits takes a second, hidden variable.
  */
 export type ConflictStrategy<T> =
   | 'last-writer-wins'
