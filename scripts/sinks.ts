@@ -42,7 +42,17 @@ const calls: readonly { pattern: RegExp; kind: Kind; from?: number; to?: number 
 ]
 
 /** Properties of CSS that take no `url()`, so any text is harmless there. Add one when a page needs it. */
-const harmlessStyles = new Set(['borderRadius', 'color', 'height', 'left', 'opacity', 'top', 'translate', 'width'])
+const harmlessStyles = new Set([
+  'borderColor',
+  'borderRadius',
+  'color',
+  'height',
+  'left',
+  'opacity',
+  'top',
+  'translate',
+  'width',
+])
 
 /** No text that follows can change the origin or the scheme. An image runs no script. */
 const fixedStart = /^([?#]|\/\w|\.\/|https?:\/\/[^/]+\/|data:image\/)/

@@ -39,10 +39,10 @@ async function complaintsOf(folder: string): Promise<string[]> {
 }
 
 it('every example of the documentation compiles', async () => {
-  // A declaration of types would hold for all samples. `test/package/react-flow.test.ts` compiles those on their own.
+  // A declaration of types would hold for all samples. `test/package/react-flow.test.ts` compiles that of the guide.
   const snippets = docPages()
     .flatMap(blocksOf)
-    .filter(({ at, text }) => !text.includes('declare module') && !at.includes('react-flow.md'))
+    .filter(({ text }) => !text.includes('declare module'))
   expect(snippets.length).toBeGreaterThan(10)
   const folder = join(root, `node_modules/.cache/comity/snippets-${process.pid}`)
   mkdirSync(folder, { recursive: true })

@@ -1,17 +1,23 @@
-/** The manual's recipes for photos, where they need a real canvas. */
-import { transformSync } from 'esbuild'
-import { blockOf } from '../recipes/blocks.js'
+/** examples/photos, where it needs a real canvas. */
+import { join } from 'node:path'
+import type { Page } from '@playwright/test'
+import { buildSync } from 'esbuild'
+import { root } from '../../scripts/tree.js'
 import { expect, test } from './kit.js'
 
-declare const uploadPhoto: (file: Blob) => Promise<void>
-declare const smallPictureOf: (file: Blob) => Promise<Blob>
+declare const { uploadPhoto }: typeof import('../../examples/photos/upload.js')
+declare const { smallPictureOf }: typeof import('../../examples/photos/picture.js')
+
+/** Opens a page in which the exports of that file of the example are global. */
+async function openWith(page: Page, file: string): Promise<void> {
+  const entryPoints = [join(root, 'examples/photos', file)]
+  const { outputFiles } = buildSync({ entryPoints, bundle: true, write: false, globalName: 'example' })
+  await page.goto('/test/browser/pages/storage.html')
+  await page.addScriptTag({ content: `${outputFiles[0]?.text}Object.assign(window, example)` })
+}
 
 test("an upload has the upright picture alone, and a proxy's 413 reads as too large", async ({ page }) => {
-  const blocks = ['const formats', 'function pictureOf', 'function uploadPhoto'].map(
-    (quote) => blockOf('docs/reference/photos.md', quote).text,
-  )
-  await page.goto('/test/browser/pages/storage.html')
-  await page.addScriptTag({ content: transformSync(`const album = 'a'\n${blocks.join('\n')}`, { loader: 'ts' }).code })
+  await openWith(page, 'upload.ts')
   // An Exif segment whose one tag turns the picture by a quarter, and then eight bytes of text.
   const exif = [...Buffer.from('ffe1002a4578696600004d4d002a00000008000101120003000000010006000000000000', 'hex')]
   const sent = await page.evaluate(async (exif) => {
@@ -23,7 +29,7 @@ test("an upload has the upright picture alone, and a proxy's 413 reads as too la
       body = init?.body as Blob
       return new Response('<h1>Request Entity Too Large</h1>', { status: 413 })
     }
-    const refusal = await uploadPhoto(body).catch(String)
+    const refusal = await uploadPhoto('album', body).catch(String)
     const { width, height } = await createImageBitmap(body)
     return { refusal, width, height, text: await body.text() }
   }, exif)
@@ -32,12 +38,7 @@ test("an upload has the upright picture alone, and a proxy's 413 reads as too la
 })
 
 test('a picture for the room is scaled down until 50 fit into a version, also one of pure noise', async ({ page }) => {
-  const [formats, picture, album] = ['const formats', 'function pictureOf', 'followIds'].map(
-    (quote) => blockOf('docs/reference/photos.md', quote).text,
-  )
-  const small = /^async function smallPictureOf.*?^}/ms.exec(album ?? '')?.[0]
-  await page.goto('/test/browser/pages/storage.html')
-  await page.addScriptTag({ content: transformSync([formats, picture, small].join('\n'), { loader: 'ts' }).code })
+  await openWith(page, 'picture.ts')
   const { before, after, width, corner } = await page.evaluate(async () => {
     const noise = new ImageData(1600, 1200)
     // The top rows stay transparent.

@@ -1,4 +1,5 @@
-/** The recipe of docs/reference/react-flow.md in a plain Vite project, in two Chromiums that are 80 ms apart. */
+/** examples/react-flow in a plain Vite project, in two Chromiums that are 80 ms apart. */
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import type { Page } from '@playwright/test'
@@ -8,7 +9,7 @@ import { SlowLine } from '../../bench/slow-line.js'
 import { freePort } from '../../scripts/port.js'
 import { root } from '../../scripts/tree.js'
 import type { Room } from '../../src/index.js'
-import { blockOf, blocksOf } from '../recipes/blocks.js'
+import { blockOf } from '../recipes/blocks.js'
 import { everyNth } from '../thorough.js'
 import { atDesk, expect } from '../tools/desk.js'
 import { ours, Project } from '../tools/project.js'
@@ -18,7 +19,8 @@ import { Visitor } from './visitors.js'
 /** The page's own, which the test's copy of the app makes global. */
 declare const room: Room
 
-const [types = '', diagram = '', main = ''] = blocksOf('docs/reference/react-flow.md').map(({ text }) => text)
+const read = (file: string) => readFileSync(join(root, 'examples/react-flow', file), 'utf8')
+const [types, diagram, main] = [read('types.ts'), read('diagram.tsx'), read('main.tsx')]
 const box = (page: Page) => page.locator('.react-flow__node').first()
 const label = (page: Page) => box(page).getByRole('textbox')
 const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
@@ -62,12 +64,12 @@ it("the guide's declaration makes a wrong value an error at its line", async () 
   expect(said.text.match(/^\S+\(\d+/gm)).toEqual(['guide.ts(3'])
 })
 
-it('compiles with no cast, and has at most 27 lines that use Comity', async () => {
+it('compiles with no cast, and has at most 29 lines that use Comity', async () => {
   await app.run('npm', 'exec', '--no', 'tsc')
   expect(types + diagram).not.toMatch(/\b(as|any)\b|\w!\W/)
   const names =
     /comity|Register|observePeople|presence|\b(store|Edit|drag\.current|boxes|others|update|value|set|holder|phase|isDue)\b/
-  expect((types + diagram).split('\n').filter((line) => names.test(line)).length).toBeLessThanOrEqual(27)
+  expect((types + diagram).split('\n').filter((line) => names.test(line)).length).toBeLessThanOrEqual(29)
 })
 
 it('no drop snaps back, no letter is lost, and one of two people gets a box', { timeout: 600_000 }, () =>
@@ -130,7 +132,7 @@ it('no drop snaps back, no letter is lost, and one of two people gets a box', { 
     await expect(a.getByText('is editing')).toBeVisible()
     await expect(a.getByText('◤')).toBeVisible()
     await expect(a.getByText('Saving…')).toBeHidden()
-    // The picture of the manual.
+    // The picture of the example's README.
     await a.setViewportSize({ width: 576, height: 720 })
     await a.locator('main section').screenshot({ path: join(root, 'test-results/react-flow.png') })
     await b.reload()

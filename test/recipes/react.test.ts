@@ -273,8 +273,3 @@ it("Svelte's component shares its likes in both directions", async () => {
 
 itRunsEveryBlock('docs/guide/tutorial.md')
 itRunsEveryBlock(manual, { 'interface Register': 'it has only types' })
-itRunsEveryBlock('docs/reference/react-flow.md', {
-  'interface Register': 'test/package/react-flow.test.ts compiles it',
-  'function Diagram': 'test/package/react-flow.test.ts runs it in two browsers',
-  createRoot: 'test/package/react-flow.test.ts runs it in two browsers',
-})

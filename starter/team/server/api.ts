@@ -3,13 +3,13 @@ import express, { type Request, Router } from 'express'
 import { adminRoutes } from './admin.ts'
 import { asMember, asOwner, asUser } from './callers.ts'
 import { loginRoutes } from './logins.ts'
-import { isValidPass } from './passes.ts'
 import { receivePhoto, sendPhoto, storePhoto } from './photos.ts'
 import { acceptInvitation, addInvitation, documentsOf, endingsOf, peopleOf } from './records.ts'
 import { Refusal } from './refusals.ts'
 import type { Rooms } from './rooms.ts'
 import { origin } from './settings.ts'
 import type { Account, Sharing } from './shapes.ts'
+import { isValidSignature } from './signatures.ts'
 
 export function createApi(rooms: Rooms): Router {
   const api = Router()
@@ -80,9 +80,9 @@ export function createApi(rooms: Rooms): Router {
     response.json({ id })
   })
   api.get('/documents/:id/photos/:photo', async (request, response) => {
-    const { pass } = request.query
-    if (typeof pass !== 'string') await asMember(request)
-    else if (!isValidPass(request.params.id, pass)) throw new Refusal('ended-pass')
+    const { signature } = request.query
+    if (typeof signature !== 'string') await asMember(request)
+    else if (!isValidSignature(request.params.id, signature)) throw new Refusal('ended-signature')
     await sendPhoto(request.params.id, request.params.photo, response)
   })
   return api.use((_request, _response, next) => next(new Refusal('not-found')))

@@ -14,7 +14,7 @@ const refusals = {
   'no-invitation': [403, 'Ask a colleague for a new invitation link. Each works once, within a week.'],
   'bad-setup-code': [403, 'The first account needs the setup code that the server has printed at its start.'],
   'other-origin': [403, "This page is not at the server's ORIGIN."],
-  'ended-pass': [403, 'This link has ended.'],
+  'ended-signature': [403, 'This link has ended.'],
   'not-found': [404, 'This does not exist.'],
   'owner-stays': [409, 'The owner stays a member. The administrator can pass documents to another owner.'],
   'admin-stays': [409, 'You cannot suspend your own account.'],

@@ -10,7 +10,6 @@ import { guestAddress } from 'comity/guests'
 import { type AuthorizeRequest, createSignalingServer, type ServedRoom } from 'comity/signaling'
 import type { Doc } from 'yjs'
 import { loginOf } from './logins.ts'
-import { isSame, passFor, passMs } from './passes.ts'
 import { erasePhotos } from './photos.ts'
 import {
   addDocument,
@@ -30,6 +29,7 @@ import {
 import { Refusal } from './refusals.ts'
 import { dataFolder, origin, proxies, stun } from './settings.ts'
 import type { Cover } from './shapes.ts'
+import { isSame, signatureFor, signatureMs } from './signatures.ts'
 
 export interface Rooms {
   /** Returns the new document's id. Refuses with `room-waits` if the server cannot store its room. */
@@ -159,8 +159,8 @@ async function authorize(request: AuthorizeRequest, address: string): Promise<bo
 
 /** Runs each time the server opens a room. A guest sees only what is shared here. */
 async function serve({ name: id, room, guests, document, signal }: ServedRoom): Promise<void> {
-  const cover = (): Cover => ({ id, title: findDocument('id', id)?.title ?? '', pass: passFor(id) })
-  const renewal = setInterval(() => guests.refresh(), passMs / 3)
+  const cover = (): Cover => ({ id, title: findDocument('id', id)?.title ?? '', signature: signatureFor(id) })
+  const renewal = setInterval(() => guests.refresh(), signatureMs / 3)
   signal.addEventListener('abort', () => clearInterval(renewal))
 
   guests.share('cover', { current: id, subscribe: () => () => {} }, { view: cover })

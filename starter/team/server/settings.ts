@@ -14,7 +14,7 @@ export const origin = readOrigin(ORIGIN || `http://localhost:${port}`)
 /** This process speaks only http, so an https origin has one proxy in front of it. */
 export const proxies = origin.startsWith('https:') ? 1 : 0
 export const dataFolder = readFolder(DATA || 'data')
-/** Signs logins and the passes for photos. */
+/** Signs logins and guests' addresses of photos. */
 export const key = readKey()
 
 function readEnvFile(): NodeJS.Dict<string> {

@@ -37,9 +37,9 @@ export interface Sharing {
   ticket: string | null
 }
 
-/** What a guest sees beside the text and the summary. `pass` opens the document's photos. */
+/** What a guest sees beside the text and the summary. `signature` opens the document's photos. */
 export interface Cover {
   id: string
   title: string
-  pass: string
+  signature: string
 }

@@ -47,7 +47,7 @@ function View({ table, provider }: { table: Visit; provider: GuestProvider }): R
           <h2>Photos</h2>
           <div className="photos">
             {photos.map((photo) => (
-              <Photo key={photo} path={`${cover.id}/photos/${photo}?pass=${cover.pass}`} />
+              <Photo key={photo} path={`${cover.id}/photos/${photo}?signature=${cover.signature}`} />
             ))}
           </div>
         </section>

@@ -75,7 +75,7 @@ export function usePhotos(doc: Doc): string[] {
   return values.filter((value): value is string => typeof value === 'string' && /^[\w-]+$/.test(value))
 }
 
-/** A photo's tile, by its path below `/api/documents`. A loaded photo is not fetched again when a guest's pass changes. */
+/** A photo's tile, by its path below `/api/documents`. A guest's new signature does not fetch it again. */
 export function Photo({ path }: { path: string }): ReactNode {
   const [loaded, setLoaded] = useState<string>()
   const [attempt, setAttempt] = useState(0)

@@ -166,14 +166,14 @@ async function faultsOfTheServer({
 
 async function endedLink({ ann, client, own, other, link }: Scene): Promise<void> {
   const [photo = ''] = await showsPhotos(client, 1)
-  for (const url of [photo.replace(own, other), photo.replace('pass=', 'pass=1')])
-    await refused(client.request.get(url), 403, 'ended-pass')
+  for (const url of [photo.replace(own, other), photo.replace('signature=', 'signature=1')])
+    await refused(client.request.get(url), 403, 'ended-signature')
   await press(ann, 'End the link')
   await shows(client, 'This link has ended')
   const next = await makeLink(ann)
   await client.reload()
   await shows(client, 'This link has ended')
-  await refused(client.request.get(photo), 403, 'ended-pass')
+  await refused(client.request.get(photo), 403, 'ended-signature')
   await client.goto(link.slice(0, -9))
   await shows(client, 'This link is incomplete')
   await client.goto(`${next}).`)
