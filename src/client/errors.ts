@@ -116,7 +116,10 @@ export class ConnectionError extends ComityError {
   }
 }
 
-/** What the browser or the page does not have. */
+/**
+ * What the browser or the page does not have. `secure-context` means that the page is neither on https nor on
+ * localhost. The other values name browser APIs.
+ */
 export type Missing = 'secure-context' | 'workers' | 'web-locks' | 'webrtc' | 'indexeddb'
 
 /** The browser or the page does not have something that a room needs. */
@@ -168,7 +171,7 @@ export class StorageError extends ComityError {
   override readonly name = 'StorageError'
   /**
    * The cause. After `upgraded` and `newer-schema`, reload the page to get the newer code. After
-   * `quota`, free some space first.
+   * `quota`, free some space first. `StorageReason` explains each value.
    */
   readonly reason: StorageReason
 
@@ -230,8 +233,12 @@ export class LimitExceededError extends ComityError {
 }
 
 /**
- * It is unknown whether the call had an effect, or will have one. The quorum was lost with
- * `whenNoQuorum: 'reject'`, the room began another history, or no peer remembers the page's session.
+ * It is unknown whether the call had an effect, or will have one. These are the causes:
+ *
+ * - The quorum was lost with `whenNoQuorum: 'reject'`, or the room began another history.
+ * - The page was frozen or lost its worker within 50 ms of sending a write, or while that waited behind 128 others.
+ * - The page catches up after a long absence, and no peer in reach remembers its session. Each peer remembers the last
+ *   1,024 sessions that it has seen end since it was loaded, with 32 KiB of answers for each.
  */
 export class OutcomeUnknownError extends ComityError {
   override readonly name = 'OutcomeUnknownError'

@@ -4,7 +4,8 @@ import type { ConnectionReason } from '../shared/failure.js'
 /** Why the room is not ready. */
 export interface Waiting {
   /**
-   * - `no-quorum`: too few of the room's voters are online.
+   * - `no-quorum`: too few of the room's voters are online. With an empty `missing`, a decision waits in an offline
+   *   draft or for a failing mailbox, and `message` says which.
    * - `no-member`: this browser does not have the room, and has found no peer that has it.
    * - `unreachable`: a peer is there, and the links to it fail.
    * - `loading`: the worker is starting, connects to a member or receives the room from one, or the page's last peer
@@ -14,7 +15,7 @@ export interface Waiting {
   readonly reason: 'no-quorum' | 'no-member' | 'unreachable' | 'loading'
   /** With `loading`, during a long download: its bytes, about twice a second. */
   readonly progress?: Progress
-  /** The ids of the absent voters, or of the unreachable peers. */
+  /** The ids of the absent voters, or of the unreachable peers. `room.members` has their `user` and last `state`. */
   readonly missing: readonly string[]
   /** With `unreachable`: why no link comes up, and a sentence with the remedy. */
   readonly cause?: ConnectionReason

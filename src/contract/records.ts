@@ -213,28 +213,57 @@ export interface MemberRecord {
 }
 
 export interface HostMetrics {
+  /** This peer's role in Raft. */
   readonly role: Role
+  /** This peer's term in Raft. */
   readonly term: number
+  /** The leader that this peer knows. */
   readonly raftLeader: PeerId | null
+  /** The index of the last committed entry. */
   readonly commitIndex: number
+  /** The index of the last applied entry. */
   readonly appliedIndex: number
+  /** The index of the last entry that this peer has. */
   readonly lastLogIndex: number
+  /** The index of the first entry that this peer still has. */
   readonly firstLogIndex: number
+  /** The index of the last entry in this peer's snapshot. */
   readonly snapshotIndex: number
+  /** The room's clock, on which leases and deadlines run, ms. */
   readonly clusterTime: number
+  /** The members that vote. */
   readonly voters: readonly PeerId[]
+  /** The members that do not vote. */
   readonly learners: readonly PeerId[]
+  /** The id of the page's session, or null while it has none. */
   readonly session: SessionId | null
+  /** The page's commands that have no answer yet. */
   readonly pendingCommands: number
+  /** The frames that this peer has sent to other peers. */
   readonly framesSent: number
+  /** The frames that it has received from them. */
   readonly framesReceived: number
+  /** The frames that it has received and ignored. */
   readonly framesDropped: number
-  /** How many frames and parts of frames were ignored, by reason. */
+  /**
+   * How many frames and parts of frames were ignored, by reason:
+   *
+   * - `version`: the peer has no common version of the protocol.
+   * - `incarnation`: the peer's identity is outdated, or exists twice.
+   * - `malformed`: the data is not a valid frame. This peer closes that link.
+   * - `misaddressed`: the sender or the receiver is not at an end of the link.
+   * - `stale`: the frame is of an earlier life of a peer, or of another history. A few are normal after a reload.
+   * - `instruction`: the sender is not allowed to give that command.
+   * - `departure`: a report that a peer has left is false.
+   */
   readonly refused: Readonly<Record<DropReason, number>>
   /** The version of the room's machine (F5). */
   readonly machineVersion: number
+  /** The bytes that this peer has sent to other peers. */
   readonly bytesSent: number
+  /** The bytes that it has received from them. */
   readonly bytesReceived: number
+  /** The number of writes to the log. */
   readonly writes: number
   /** Smoothed time of one durable write, ms. */
   readonly writeMs: number | null

@@ -16,7 +16,7 @@ export interface RoomSettings {
    */
   readonly storage?: 'memory'
 }
-/** All in ms. */
+/** All are whole ms, from 1 ms to one day. The first four are minimums: the actual times grow on slow links. */
 export interface Timing {
   /** Time between two heartbeats of an awake room: 50. At most half of `electionMin`. */
   readonly heartbeat: number
@@ -25,10 +25,14 @@ export interface Timing {
    * election: 150 to 300.
    */
   readonly electionMin: number
+  /** It must be above `electionMin`. */
   readonly electionMax: number
   /** How long a candidate waits for the answers to its pre-vote: 100. */
   readonly preVote: number
-  /** How long a lock outlives a silent page, unless its request says otherwise: 10,000. */
+  /**
+   * How long a lock outlives a silent page, unless its request says otherwise: 10,000. Unless the app sets it, locks,
+   * permits, leaderships and tasks get 15,000 in a room with signaling.
+   */
   readonly lease: number
   /** How long a phase of a barrier may take from its first arrival. Default: no time-out, for which `room.settings` shows 30,000. */
   readonly barrier: number

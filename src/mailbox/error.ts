@@ -5,10 +5,11 @@ import { ComityError } from '../client/errors.js'
  * - `no-mailbox`: the address answers, but has no mailboxes.
  * - `denied`: the server refuses this page's origin, token or user.
  * - `too-large`: the room's copy has more bytes than the server takes, or than a page unpacks. Another
- *   browser's note in the box says so too.
+ *   browser's note in the box says so too, until that browser has saved its work, or for 30 days.
  * - `limit`: another limit of the server, which the message names.
- * - `damaged`: a copy is torn or altered.
- * - `lost`: the box has lost a copy, as when its server was restored from a backup.
+ * - `damaged`: a copy is torn or altered. A member replaces it, and a newcomer that finds no other copy waits for one.
+ * - `lost`: the box has lost a copy, as when its server was restored from a backup. Only a browser that has seen
+ *   a later copy can tell, and it restores what it had.
  */
 export type MailboxReason = 'unreachable' | 'no-mailbox' | 'denied' | 'too-large' | 'limit' | 'damaged' | 'lost'
 

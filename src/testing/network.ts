@@ -11,15 +11,19 @@ import { unrestOf } from './rest.js'
 import { VirtualTime } from './time.js'
 
 export interface NetworkOptions {
-  /** Decides the ids of peers and the delays of messages. Default: the same for every network. */
+  /**
+   * Decides the ids of peers and the delays of messages, but not the timing of the test's own calls. Default: the same
+   * for every network.
+   */
   seed?: string
   /** The typical delay between two browsers in one direction, 0 to 1,000 virtual ms. Default: 1. */
   latency?: number
 }
 
 /**
- * Browsers, their disks and their links, in memory. Its virtual time follows real time. A room whose mailbox has a
- * witness notices faults as late as real browsers do. Other rooms notice them within 100 virtual ms.
+ * Browsers, their disks and their links, in memory. Its virtual time follows real time. A room with a mailbox notices
+ * faults as late as real browsers do. Other rooms notice them within 100 virtual ms. A `join` skips up to 500 ms by
+ * itself. An uncaught error inside a peer stops the network, and is written to the console.
  */
 export interface TestNetwork extends AsyncDisposable {
   /** Opens a page. Pages with one name are tabs of one browser, and share its disk. Default: a new browser. */
@@ -49,12 +53,15 @@ export interface TestNetwork extends AsyncDisposable {
   cutMailbox(): void
   /** Ends that cut. */
   healMailbox(): void
-  /** Skips this many virtual ms, at most a day. Rejects if a peer has had an uncaught error. */
+  /**
+   * Skips this many virtual ms, at most a day. Every heartbeat still runs, so a long skip takes real time. Rejects if a
+   * peer has had an uncaught error.
+   */
   advance(ms: number): Promise<void>
   /**
    * Skips ahead until roles, logs, variables and messages are at rest in each group, which takes more
    * than a virtual second. After 60 virtual seconds it rejects with a `TimeoutError` that names what
-   * is not at rest. Also rejects as `advance` does.
+   * is not at rest. Also rejects as `advance` does. It does not wait for leases or frozen pages.
    */
   settle(): Promise<void>
   /** Ends and uninstalls all pages, and stops the time. Rejects if a peer has had an uncaught error. */

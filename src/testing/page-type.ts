@@ -21,7 +21,7 @@ export interface TestPage {
    * page, until the result is disposed or the network is closed. Of several installed pages the last one counts.
    */
   install(): Subscription
-  /** Closes the tab. Its peers say goodbye, so that its locks are free at once. */
+  /** Closes the tab. Its peers say goodbye, so that its locks are free at once. Its calls end as in `crash`. */
   close(): void
   /** Ends the page without a goodbye. Its rooms fall silent, and their calls never settle, except `leave`. */
   crash(): void

@@ -88,10 +88,6 @@ const stories: Record<string, Story> = {
     await press(b, 'ready')
     await expect(b.getByText('webrtc').first()).toBeVisible()
   },
-  async interruptions(a, b) {
-    await follow(a, b, 'Answer', 'Answer')
-    await expect(b.getByRole('button', { name: 'Answer' })).toBeEnabled()
-  },
   join: (a, b) => follow(a, b, 'Members: 1', 'Members: 2'),
   async mailbox(a, b) {
     await press(a, 'Take a ticket')

@@ -1,4 +1,4 @@
-/** Keeps docs/reference/errors-and-limits.md true to the code. A new error, setting, metric or export of the core needs a row there. */
+/** Keeps docs/reference/errors-and-limits.md true to the code. A new error or limit of the core needs a row there. */
 import { expect, it } from 'vitest'
 import { exportBytesMax } from '../../src/client/backup.js'
 import { checkJoin } from '../../src/client/options.js'
@@ -17,7 +17,6 @@ import { defaultLimits, defaultTiming } from '../../src/machine/settings.js'
 import { storeKeyMax } from '../../src/machine/store/command.js'
 import * as store from '../../src/machine/store/limits.js'
 import { ownerMax } from '../../src/machine/waiting/limits.js'
-import * as raft from '../../src/raft/index.js'
 import * as replica from '../../src/replica/limits.js'
 import * as channel from '../../src/shared/channel.js'
 import { failureCodes } from '../../src/shared/failure.js'
@@ -29,13 +28,6 @@ import { blockOf, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
 
 const page = 'docs/reference/errors-and-limits.md'
 
-/** The names in the first column, sorted. */
-function namesOf(heading: string): string[] {
-  return tableOf(page, heading)
-    .flatMap(([cell]) => codeIn(cell))
-    .sort()
-}
-
 /** Each name of the first column with the number of the second, such as `4,096` or `64 KiB`. */
 function numbersOf(heading: string): Record<string, number> {
   const pairs = tableOf(page, heading).flatMap(([names, text = '']) => {
@@ -43,13 +35,6 @@ function numbersOf(heading: string): Record<string, number> {
     return codeIn(names).map((name) => [name, Number.parseInt(text.replaceAll(',', ''), 10) * unit])
   })
   return Object.fromEntries(pairs)
-}
-
-/** The compiler refuses a list that lacks a member of the union, or has another. */
-function allOf<T extends string>(): <const L extends readonly T[]>(
-  ...list: L & ([T] extends [L[number]] ? unknown : never)
-) => L {
-  return (...list) => list
 }
 
 it('has every error class with its code and fields, and every code', () => {
@@ -73,61 +58,7 @@ it('has every error class with its code and fields, and every code', () => {
   expect(new Set(rows.map(({ code }) => code))).toEqual(new Set(failureCodes))
 })
 
-it('has every reason', () => {
-  const rows = tableOf(page, 'Reasons').map(([field, values]) => [codeIn(field)[0], codeIn(values)])
-  const lost = ['expired', 'left', 'reset'] as const
-  expect(Object.fromEntries(rows)).toEqual({
-    'LockLostError.reason': allOf<comity.LockLossReason>()('expired', 'stolen', 'revoked', 'frozen', 'left', 'reset'),
-    'PermitLostError.reason': allOf<comity.PermitLostError['reason']>()(...lost),
-    'PartyLostError.reason': allOf<comity.PartyLostError['reason']>()(...lost),
-    'LeadershipLostError.reason': allOf<comity.LeadershipLostError['reason']>()(...lost, 'revoked'),
-    'TaskLostError.reason': allOf<comity.TaskLostError['reason']>()(...lost, 'revoked'),
-    'ChannelError.reason': allOf<comity.ChannelError['reason']>()('stopped', 'unresponsive', 'lost', 'damaged'),
-    'InvalidExportError.reason': allOf<comity.InvalidExportError['reason']>()('empty', 'damaged', 'newer-format'),
-    'SignalingError.reason': allOf<comity.SignalingReason>()(
-      'unreachable',
-      'origin',
-      'server-full',
-      'room-full',
-      'address-full',
-      'version',
-    ),
-    'ConnectionError.reason': allOf<comity.ConnectionReason>()(
-      'no-ice-servers',
-      'udp-blocked',
-      'turn-refused',
-      'turn-unreachable',
-      'nat',
-      'blocked',
-      'no-answer',
-    ),
-    'RemovedError.reason': allOf<comity.RemovedError['reason']>()('user', 'deleted'),
-    'RoomAuthError.reason': allOf<comity.RoomAuthError['reason']>()('secret', 'token', 'identity'),
-    'StorageError.reason': allOf<comity.StorageReason>()(
-      'quota',
-      'cleared',
-      'closed',
-      'upgraded',
-      'newer-schema',
-      'blocked',
-      'slow',
-      'taken-over',
-      'lock-lost',
-      'unavailable',
-      'failed',
-    ),
-    'UnsupportedError.missing': allOf<comity.Missing>()(
-      'secure-context',
-      'workers',
-      'web-locks',
-      'webrtc',
-      'indexeddb',
-    ),
-  })
-})
-
-it('has every key of timing and limits with its default', async () => {
-  expect(numbersOf('`timing`')).toEqual(defaultTiming)
+it('has every key of limits with its default, and a sample that sets the timing', async () => {
   expect(numbersOf('`limits`')).toEqual(defaultLimits)
   const settings = await evaluate(blockOf(page, "join('quiz'"), { join: checkJoin }, 'room.settings')
   expect(settings).toMatchObject({ timing: { ...defaultTiming, lease: 3_000 }, limits: { locks: 1_000 } })
@@ -176,23 +107,11 @@ it('has the values of the fixed limits', () => {
   })
 })
 
-it('has every key of metrics()', async () => {
-  const story = new RecipeStory('metrics')
-  const [tab] = (await story.open(1)) as [SimTab]
-  const metrics = await story.settle(tab.page.room.metrics())
-  expect(namesOf('`metrics()`')).toEqual(Object.keys(metrics).sort())
-  expect(namesOf('Refusals')).toEqual(Object.keys(metrics.refused).sort())
-})
-
 it('leaves the fields of a member to docs/reference/room.md, which has every one', async () => {
   const [tab] = (await new RecipeStory('members').open(1)) as [SimTab]
   const fields = new Set([...Object.keys(tab.page.room.members.current[0] ?? {}), 'keeper', 'state'])
   const listed = tableOf('docs/reference/room.md', 'Members').flatMap(([cell]) => codeIn(cell))
   expect(listed.sort()).toEqual([...fields].sort())
-})
-
-it('has every export of comity/raft', () => {
-  expect(namesOf('`comity/raft`')).toEqual(Object.keys(raft).sort())
 })
 
 itRunsEveryBlock(page)

@@ -47,5 +47,6 @@ it('has each error class that another entry exports, with its entry, code and fi
 it('has each error that a page of the manual names, also one that no entry exports', () => {
   const listed = ['Errors', heading].flatMap((one) => tableOf(page, one)).flatMap(([name]) => codeIn(name))
   const named = new Set(docPages().flatMap((one) => read(one).match(/(?<=`)[A-Z]\w+Error\b/g) ?? []))
-  expect([...named].filter((name) => !listed.includes(name)).sort()).toEqual(platformErrors)
+  expect(named).toContain('NoQuorumError')
+  expect([...named].filter((name) => ![...listed, ...platformErrors].includes(name))).toEqual([])
 })

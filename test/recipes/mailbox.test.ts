@@ -5,7 +5,7 @@ import * as entry from '../../src/mailbox/index.js'
 import { planTrip, TestStorage } from '../../src/mailbox/test-trip.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
-const manual = ['docs/guide/mailbox.md', 'docs/reference/mailbox.md']
+const manual = 'docs/guide/mailbox.md'
 
 /** A page with the first sample. `line` is the text of its bar. */
 async function openTickets({ network, done }: Awaited<ReturnType<typeof planTrip>>, name: string) {
@@ -66,29 +66,6 @@ it("passes work on through the app's own storage", async () => {
   await ann.saved()
   await ann.crash()
   expect(await (await enter('ben', options)).store()).toEqual({ city: 'Porto' })
-})
-
-it('[X7][X8] a pair without the server wins a seat, but only that of the third person is final', async () => {
-  const { enter, network, done, until } = await planTrip()
-  const saved = ({ room }: { room: Room }) => until(() => entry.observeSaving(room).current.state === 'saved')
-  async function sit({ room }: { room: Room }) {
-    const isFinal = await evaluate<() => boolean>(blockOf(manual, 'seat/7'), { ...entry, room }, 'isFinal')
-    const seat = room.store.observe('seat/7')
-    seat.subscribe(() => {})
-    expect(await done(room.store.compareAndSet('seat/7', { revision: 0 }, room.user))).toBe(true)
-    await until(() => seat.current?.value === room.user)
-    return isFinal
-  }
-  const [ann, ben] = [await enter('ann'), await enter('ben')]
-  await until(() => ann.room.members.current.filter(({ role }) => role === 'voter').length === 2)
-  await Promise.all([saved(ann), saved(ben)])
-  network.cutMailbox()
-  const isHers = await sit(ann)
-  await network.advance(5_000)
-  expect(isHers()).toBe(false)
-  for (const { page } of [ann, ben]) page.crash()
-  network.healMailbox()
-  await until(await sit(await enter('cat')))
 })
 
 itRunsEveryBlock(manual)

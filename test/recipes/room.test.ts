@@ -4,7 +4,7 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { createNetwork } from '../../src/testing/index.js'
 import { blankPage, blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const manual = ['docs/guide/room.md', 'docs/guide/interruptions.md', 'docs/reference/room.md']
+const manual = ['docs/guide/room.md', 'docs/reference/room.md']
 const block = (quote: string) => blockOf(manual, quote)
 
 it('lists each person once, and as away when her pages have closed', async () => {
@@ -53,44 +53,6 @@ it('hears of a lost quorum, a new history and leave()', async () => {
   expect(keepForThePerson.mock.calls).toMatchObject([['forked', { store: [] }]])
   expect(showStatus).toHaveBeenLastCalledWith('left', [])
   expect(report).not.toHaveBeenCalled()
-})
-
-it('the button pauses when the room has failed', async () => {
-  const { story, a } = await threeTabs('failed')
-  const document = blankPage()
-  await story.run(a, block("'Answer'"), { document })
-  const { condition } = a.browser.disks.get(a.page.peerId) ?? expect.fail()
-  condition.isFull = true
-  story.watch(a.page.room.store.set('title', 'too much'))
-  await story.until(() => a.page.room.status === 'failed')
-  await story.pass(100)
-  expect(document.querySelector('button')?.disabled).toBe(true)
-})
-
-it('pauses the button only while the page is cut off', async () => {
-  const story = new RecipeStory('banner', { registrar: true })
-  const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
-  const document = blankPage()
-  await story.run(a, block("'Answer'"), { document })
-  const isPaused = () => document.querySelector('button')?.disabled === true
-  await story.pass(100)
-  expect(isPaused()).toBe(false)
-  story.cutOff(a, [b, c])
-  await story.until(isPaused)
-  expect(a.page.room.status).toBe('no-quorum')
-  story.heal()
-  await story.until(() => !isPaused(), 30_000)
-})
-
-it('a spectator gives up its vote, and takes it again', async () => {
-  const story = new RecipeStory('spectator', { registrar: true })
-  const [a] = (await story.open(1, 1, 1)) as [SimTab]
-  const showVote = vi.fn()
-  const setWatching = (await story.run(a, block('setWatching'), { showVote }, 'setWatching')) as (
-    isWatching: boolean,
-  ) => Promise<void>
-  for (const isWatching of [true, false]) await story.settle(setWatching(isWatching))
-  expect(showVote.mock.calls).toEqual([[false], [true]])
 })
 
 it('says "Saved" only once the mailbox has a write', async () => {

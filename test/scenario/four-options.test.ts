@@ -487,7 +487,7 @@ describe('guide/locks.md', () => {
   })
 })
 
-describe('guide/interruptions.md', () => {
+describe('reference/failures.md: what happens when people leave', () => {
   it('"A person returns alone": "She goes on from the saved work"', async () => {
     const { people, begin, ticket, done, network } = await meet('ann', 'ben')
     const [ann, ben] = people
