@@ -5,11 +5,8 @@ export interface PreviewWatch {
   /** The id of the copy. */
   readonly id: string
   readonly letter: Uint8Array
-  /**
-   * Set once the page has heard the `PreviewValue` of that letter, from this host or an earlier one. True if a draft may
-   * begin from the letter, since no write that waits was made on a value which the letter replaces.
-   */
-  readonly mayDraft?: boolean
+  /** Set once the page has heard the `PreviewValue` of that letter, from this host or an earlier one. */
+  readonly isHeard?: true
 }
 
 /** Comes before the first views with the letter's values, and not at all if the host does not show that letter. */

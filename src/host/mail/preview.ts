@@ -18,8 +18,8 @@ const forkWithin = 8_000
 export function watchPreview(parts: HostParts, watchId: WatchId, watch: PreviewWatch): void {
   const { context, options, histories, pageSide } = parts
   const { raft, lookout, preview } = context
-  if (preview?.watch.id === watch.id) return void Object.assign(preview, { watch })
-  const isNew = watch.mayDraft === undefined
+  if (preview?.watch.id === watch.id) return
+  const isNew = !watch.isHeard
   // After the look the machine runs ahead of the views, so it would not tell what the page has shown.
   if (lookout?.hasBeenReady || (isNew && (raft.lastIndex === 0 || !lookout?.isLooking))) return
   const { shown } = pageSide.page
@@ -70,12 +70,12 @@ export class Preview {
     return this.#machine.clusterTime
   }
 
-  /** True while the page must not become ready. A draft that may not begin from the letter goes on without it. */
+  /** True while the page must not become ready. */
   get isBusy(): boolean {
     const { mail, machine, now } = this.#parts.context
     if (contains(machine, this.#machine)) return false
     if (mail?.witness !== 'cut-off') return !this.#isTaken
-    return this.watch.mayDraft !== false && now.monotonic < (this.#forksUntil ?? Number.POSITIVE_INFINITY)
+    return now.monotonic < (this.#forksUntil ?? Number.POSITIVE_INFINITY)
   }
 
   /** That machine with the letter's store. With index 0, a watch from the revision of `entries` begins with a resync. */
@@ -86,9 +86,9 @@ export class Preview {
   /** Called in each turn. A room that would begin without the letter takes it, and a draft goes on from it. */
   serve(): void {
     const [{ mail, now }, { page }] = [this.#parts.context, this.#parts.pageSide]
-    const { id, letter, mayDraft } = this.watch
+    const { id, letter } = this.watch
     const [isOnline, consistency] = [mail?.witness !== 'cut-off', 'local' as const]
-    if (!mail || !(isOnline ? page.isCurrent : mayDraft)) return
+    if (!mail || (isOnline && !page.isCurrent)) return
     // Online, the page's own letters come with the box's order, and may make this one needless.
     if (!this.#isTaken && this.isBusy && !(isOnline && mail.isBusy)) {
       this.#isTaken = true

@@ -194,6 +194,43 @@ describe('[R2] a view never steps back', () => {
     ])
   })
 
+  const writes: Record<string, readonly [write: (room: Room) => Promise<unknown>, note: string, listed: unknown[]]> = {
+    'a set': [({ store }) => store.set('note', 'hers'), 'new', ['hers']],
+    'two sets': [({ store }) => Promise.all([store.set('note', 'her'), store.set('note', 'hers')]), 'new', ['hers']],
+    'a deletion': [({ store }) => store.delete('note'), 'new', [undefined]],
+    'a transaction': [
+      ({ store }) => store.transact({ then: [{ set: 'note', value: 'hers' }, { get: 'added' }, { delete: 'added' }] }),
+      'new',
+      ['hers', undefined],
+    ],
+    'an update that ignores the value': [({ store }) => store.update('note', () => 'hers'), 'new', ['hers']],
+    'an update that adds to it': [({ store }) => store.update('note', (note) => `${note} too`), 'new too', []],
+    'an update that gives a default': [({ store }) => store.update('note', (note = '') => note), 'new', []],
+  }
+  const waits = Object.keys(writes).flatMap((kind) =>
+    (['offline', 'silent'] as const).flatMap((line) =>
+      colleagues.flatMap((colleague) => [50, 200, 500].map((ms) => [kind, line, ms, colleague] as const)),
+    ),
+  )
+  it.each(everyNth(waits, 23, 1))('%s on his key, her line is %s from %i ms, and he %s', async (...given) => {
+    const [kind, line, ms, colleague] = given
+    const [write, note, listed] = writes[kind] as (typeof writes)[string]
+    const { open, done, network, doubles } = await afterHisWork(colleague)
+    const { room, saved, store } = await open('ann')
+    const seen = record(room)
+    doubles.world.after(ms, 'her line dies', () => doubles.setLine('ann', line))
+    await done(write(room))
+    await network.advance(3_000)
+    const [hers, values] = [{ ...newer, note }, () => room.unmerged.current.map(({ value }) => value)]
+    const fromCopy = (states: object[]) => states.slice(states.findIndex((state) => 'added' in state))
+    const forward = note === newer.note ? [newer] : [newer, hers]
+    expect([fromCopy(seen.view), values()]).toEqual([forward, listed])
+    doubles.setLine('ann', 'up')
+    await network.advance(10_000)
+    await saved()
+    expect([fromCopy(seen.view), await store(), values()]).toEqual([forward, hers, listed])
+  })
+
   it('beside a leader that lacks the copy', async () => {
     const { visit, enter, open, until, network, doubles } = await planWitnessedTrip({ latency })
     doubles.mailbox.delay = () => latency / 2

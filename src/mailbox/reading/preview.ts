@@ -11,8 +11,6 @@ export class Preview {
   readonly #connection: RoomConnection
   /** By the id of each offered copy, what ends its watch. Null once the room has been ready. */
   #offered: Map<string, () => void> | null = new Map()
-  /** As in `PreviewWatch`. */
-  #mayDraft = true
 
   constructor(connection: RoomConnection) {
     this.#connection = connection
@@ -33,7 +31,7 @@ export class Preview {
     const stop = connection.watch(watch, (value) => {
       if (value.type === 'preview') this.#keepBases(value)
       stop()
-      const heard = (): PreviewWatch => ({ ...watch, mayDraft: this.#mayDraft })
+      const heard = (): PreviewWatch => ({ ...watch, isHeard: true })
       offered.set(id, connection.watches.open(heard, () => {}).stop)
     })
     offered.set(id, stop)
@@ -41,11 +39,16 @@ export class Preview {
 
   /** The views with the letter's values have not come yet, so each write that waits now is older than those. */
   #keepBases({ replaced }: PreviewValue): void {
-    for (const [head] of this.#connection.predictions.chains) {
+    for (const chain of this.#connection.predictions.chains) {
+      const [head] = chain
       if (!head || !replaced.has(head.key)) continue
       head.first ??= runOf(head, replaced.get(head.key))
       if (!head.sent) head.begin = head.first
-      this.#mayDraft = false
+      let value = head.first.from
+      for (const one of chain) {
+        one.older ??= runOf(one, value, one.first)
+        value = one.older.to
+      }
     }
   }
 }
