@@ -297,8 +297,6 @@ test.describe('under npm start', onlyInAll, () => {
     await expect(ann.getByTestId('status')).toHaveText('ready')
     await pair(ann, bob)
     await expectMembers([ann, bob])
-    // The devices have met after the server has gone, so their moves wait until a person decides.
-    for (const page of [ann, bob]) await page.getByTestId('go-alone').click()
     await play([ann, bob], [1])
   })
 
@@ -310,7 +308,6 @@ test.describe('under npm start', onlyInAll, () => {
     await expect(ann.getByTestId('closed')).toContainText('cannot be reached')
     await pair(ann, bob)
     await expectMembers([ann, bob])
-    for (const page of [ann, bob]) await page.getByTestId('go-alone').click()
     await play([ann, bob], [2])
   })
 })

@@ -235,9 +235,9 @@ export class HistoryMerge {
     if (isTaken && raft.role === 'leader') this.#ending = { term: raft.term, index: raft.lastIndex }
   }
 
-  /** X10: a draft meets no other browser's history. The side that ends would need signaling for its new links. */
-  #isDraftFor({ browserId }: Stranger): boolean {
-    return this.#context.mail?.witness === 'cut-off' && browserId !== this.#context.self.browserId
+  /** X10: without a pairing, a draft meets no other browser's history. The side that ends would get no new links. */
+  #isDraftFor({ browserId }: Stranger): unknown {
+    return this.#context.mail?.isApart && browserId !== this.#context.self.browserId
   }
 
   /** X7. The first call of the page's mailbox makes `mail`, and a page that has begun offline has made none. */

@@ -194,8 +194,8 @@ export class Recovery {
   #peersToAsk(): readonly Peer[] {
     const { peers, lookout, mail, self } = this.#context
     const asksAll = !lookout
-    // X10: a draft belongs to one browser.
-    const all = peers.all().filter(({ browserId }) => mail?.witness !== 'cut-off' || browserId === self.browserId)
+    // X10: without a pairing, a draft belongs to one browser.
+    const all = peers.all().filter(({ browserId }) => !mail?.isApart || browserId === self.browserId)
     // Each peer is pinged within its turn. One more round is for the answer.
     const silentAfter = (turnsOf(all.length) + 1) * pingEvery
     return all.filter(({ peerId, founded }) => founded && (asksAll || peers.isReachable(peerId, silentAfter)))

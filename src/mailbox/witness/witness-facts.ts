@@ -31,7 +31,7 @@ export interface Observation {
   readonly worksSince: number | undefined
   /** Since when the room has no quorum, and the page hears no majority either. */
   readonly unheardAt: number
-  /** The history in which the page was cut off. */
+  /** The history in which the page was cut off, or has had company since then. */
   readonly history: string | undefined
   /** The host has yet to begin the visit after signaling's return. */
   readonly awaitsVisit: boolean

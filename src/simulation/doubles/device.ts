@@ -13,6 +13,8 @@ export class SimDevice {
   isGivenUp = false
   /** Whether `performance.now()` of its later pages counts the time of a sleep. Platforms differ. */
   countsSleep = true
+  /** The devices that its pages find without the server, as by `comity/pairing`. */
+  readonly paired: Set<SimDevice> = new Set()
   readonly #threads = new Set<Thread>()
   readonly #clocks: DeviceClock[] = []
   #isAsleep = false

@@ -39,6 +39,7 @@ export function overSocket(caller: Caller, links: PageLinks, ...opening: Paramet
     other.peer !== peer &&
     (socketOf(other.thread)?.works ?? (!internet.isRealisticIn(stage) && internet.serves(other.browser.id)))
   const present = (): OpenPage[] => stage.pagesReachedBy(browser).filter(isListed)
+  const isPaired = (other: OpenPage): boolean => socket.device.paired.has(internet.device(other.browser.id))
   /** The peers that have gone without a word, and that the server still lists. */
   const vanished = (): string[] =>
     [...internet.seats]
@@ -88,7 +89,9 @@ export function overSocket(caller: Caller, links: PageLinks, ...opening: Paramet
   return {
     ...links,
     get peers() {
-      const [{ isUp, shown, cut }, { isUnsure, isAsking, hasPong }] = [socket, socket.client]
+      const [{ isUp, cut }, { isUnsure, isAsking, hasPong }] = [socket, socket.client]
+      const paired = stage.pagesReachedBy(browser).filter(isPaired)
+      const shown = [...new Set([...socket.shown, ...paired.map((other) => other.peer.peerId)])]
       const answer = isUp ? ('server' as const) : undefined
       return { ...links.peers, shown, answer, isUnsure, isAsking, hasPong, cut }
     },

@@ -64,7 +64,6 @@ await situation(
       const fetched = await ann.evaluate(() => fetch('/lab/').then(({ status }) => status, String))
       expect(typeof fetched === 'string', `${name}: the server is out of reach (${fetched})`)
       const allowed = await pair(ann, bob)
-      if (!start.startsWith('/static')) for (const page of [ann, bob]) await page.getByTestId('go-alone').click()
       await play([ann, bob], [1])
       expect(allowed.join() === camera.join(), `${name}: a turn is played. The camera was allowed on [${allowed}]`)
       await Promise.all([ann.close(), bob.close()])
