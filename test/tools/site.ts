@@ -19,7 +19,7 @@ const base = '/some/folder/'
 
 /** What a reader types, and the page or section of the first result. */
 const searches: Readonly<Record<string, string>> = {
-  'phone locks': 'guide/interruptions.html',
+  'phone locks': 'reference/failures.html',
   'view-only': 'guide/guests.html',
   'hidden cards': 'guide/hidden-cards.html',
   offline: 'guide/offline.html',
@@ -33,13 +33,13 @@ const searches: Readonly<Record<string, string>> = {
   'getting started': 'guide/tutorial.html',
   multiplayer: 'guide/games.html',
   'collaborative editing': 'guide/yjs.html',
-  reconnect: 'guide/interruptions.html',
+  reconnect: 'reference/failures.html',
   mutex: 'guide/locks.html',
   hosting: 'guide/deployment.html',
   troubleshooting: 'guide/inspector.html',
-  image: 'reference/photos.html',
-  photo: 'reference/photos.html',
-  upload: 'reference/photos.html',
+  image: 'reference/storage.html',
+  photo: 'reference/storage.html',
+  upload: 'reference/storage.html',
   'room.locks.request': 'reference/api/comity.html#LockManager.request',
   'store.set': 'reference/api/comity.html#Store.set',
   createSecret: 'reference/api/comity.html#createSecret',
