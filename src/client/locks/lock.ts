@@ -92,8 +92,8 @@ export interface Lock extends HoldEvents, AsyncDisposable {
    */
   downgrade(): Promise<void>
   /**
-   * Gives the lock back, after the updates that it fences. Resolves when the room has agreed.
-   * Does nothing if the lock was already released or lost.
+   * Gives the lock back, after the store's writes that this page has called meanwhile, also those that it has not
+   * awaited. Resolves when the room has agreed. Does nothing if the lock was already released or lost.
    */
   release(): Promise<void>
 }
