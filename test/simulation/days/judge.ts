@@ -56,6 +56,7 @@ export class Witness {
   /** Since when it runs without a sleep or a block, and so hears of its browser's other pages. */
   runsSince: number
   hasEnded = false
+  wasReady = false
   /** The work that this page has shown. */
   readonly seen: Set<Work> = new Set()
   /** Since when its screen lacks work that is due. */
@@ -118,7 +119,12 @@ export class Judge {
   }
 
   /** The page has handed a write to the library, and its call has yet to settle. */
-  typed(page: Witness, work: Work): void {
+  typed(page: Witness, work: Work, screen?: () => Screen): void {
+    if (work.kind === 'own' && !page.wasReady && screen) {
+      const last = this.works.filter(({ key, begunAt }) => key === work.key && begunAt < page.openedAt).at(-1)
+      const followsBlind = [...this.#unsaved.keys()].some(({ key, isBlind }) => key === work.key && isBlind)
+      if (followsBlind || (last && !isOnScreen(last, screen()))) work.isBlind = true
+    }
     work.typedAt = this.#options.now()
     this.#unsaved.set(work, page)
   }
@@ -205,6 +211,7 @@ export class Judge {
 
   /** Call it several times a second for each page that runs, and whenever its `saving` may have changed. */
   look(page: Witness, isReady: boolean, saving: Saving, screen: Screen): void {
+    page.wasReady ||= isReady
     this.#readList(page, screen)
     if (saving === 'saved' || saving === 'local') this.#confirm(page, saving, screen, 'says "Saved" for')
     for (const work of this.works) {
@@ -223,7 +230,7 @@ export class Judge {
       // A refused write is listed just before its call rejects.
       const mayBeRefused = work.isRefused || (work.typedAt !== undefined && this.#unsaved.get(work) === page)
       if (work.savedAt !== undefined) this.convict('listed', `${page.name} lists the saved ${describe(work)}`, work)
-      else if (work.kind === 'own' && !mayBeRefused)
+      else if (work.kind === 'own' && !mayBeRefused && !work.isBlind)
         this.convict('own-key-listed', `${page.name} lists ${describe(work)}, whose key only one browser writes`, work)
     }
   }

@@ -448,7 +448,7 @@ export class Tab {
       works: this.#town.judge.works,
       memory: this.#memory,
       comparisons: this.#town.judge.comparisons,
-      typed: (work) => this.#town.judge.typed(this.#witness, work),
+      typed: (work) => this.#town.judge.typed(this.#witness, work, () => this.#screen()),
       shows: (work) => isOnScreen(work, this.#readViews()) === true,
       game: () => {
         const game = this.#openGame(room)

@@ -203,7 +203,7 @@ export class Town {
     this.judge.leases.disturbed(lease)
     for (const tab of person.tabs) tab.goesAway()
     this.doubles.setAsleep(person.name, true)
-    person.asleepSince = this.world.now
+    person.asleepSince ??= this.world.now
   }
 
   /** Wakes her phone if it sleeps, and shows its pages. */

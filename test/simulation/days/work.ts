@@ -38,6 +38,8 @@ export interface Work {
   hasRejected?: true
   /** A lost hold has refused it, so it may only be listed. */
   isRefused?: true
+  /** It was typed before its page was first ready, while the screen lacked the browser's last value of that key, or behind such a write. */
+  isBlind?: true
   /** A person has begun to delete this note. */
   isDeleted?: true
   /** A page has shown it in `room.unmerged`, or in a game's `dropped`. */
