@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { loadEnv, normalizePath, type Plugin } from 'vite'
+import { loadEnv, type Plugin } from 'vite'
 import { readLostValues } from './env.ts'
 
 /** The URLs by which pages find each other, and the same in words. */
@@ -12,8 +12,7 @@ export interface Meeting {
 
 /**
  * Checks `.env.development` or `.env.production`, gives the result to the pages as the constant `MEETING`, and ends a
- * build by saying how its pages meet. The app's imports of `comity/app` get `src/comity-app.ts`, which passes those
- * settings to each room.
+ * build by saying how its pages meet. `src/room.ts` turns that constant into the options of `openRoom`.
  */
 export function meeting(): Plugin {
   let lastWords = ''
@@ -28,16 +27,6 @@ export function meeting(): Plugin {
         lastWords += '\nA static host has no /signal. For such a host, leave VITE_SIGNALING empty in .env.production.'
       const mended = Object.entries(lost).map(([name, value]) => [`import.meta.env.${name}`, JSON.stringify(value)])
       return { define: { ...Object.fromEntries(mended), MEETING: JSON.stringify(found) } }
-    },
-    resolveId: {
-      order: 'pre',
-      handler(id, importer = '') {
-        if (id !== 'comity/app') return null
-        const { root, mode } = this.environment.config
-        const own = normalizePath(resolve(root, 'src/comity-app.ts'))
-        // A test's room is in memory, and has no server of the .env files.
-        return mode === 'test' || importer.startsWith(own) || importer.includes('/node_modules/') ? null : own
-      },
     },
     closeBundle() {
       const { command, logger } = this.environment.config

@@ -10,7 +10,7 @@ const { servers, relays, stun } = meeting
 /** Each invite link leads to a different private room of this name. */
 export const name = 'stand-up'
 
-/** comity-app.ts adds these to each call of `openRoom` and `roomsOf`. */
+/** Pass these to each call of `openRoom` or `roomsOf`. A call without them meets at `/signal`, and keeps no versions. */
 export const options: OpenRoomOptions = {
   // The first server keeps an encrypted copy of the room, so work reaches people who are not online together.
   server: servers[0] ?? false,

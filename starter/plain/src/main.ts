@@ -3,7 +3,8 @@ import { observeInviteLink, observePeople, openRoom } from 'comity/app'
 import { invitePhone } from './invite.ts'
 import { describeMicrophone } from './microphone.ts'
 import { showNote } from './note.ts'
-import { meeting, name } from './room.ts'
+import { keepForOffline } from './offline.ts'
+import { meeting, name, options } from './room.ts'
 
 const element = (id: string) => document.getElementById(id) as HTMLElement
 
@@ -50,8 +51,8 @@ const main = document.querySelector('main') as HTMLElement
 main.appendChild(document.createElement('h1')).textContent = 'Stand-up'
 
 // Comity's bar asks for a name, and has the status line, the invite link and this browser's rooms.
-// room.ts has the other options.
-const room = await openRoom(name, { askName: true })
+const room = await openRoom(name, { ...options, askName: true })
+keepForOffline(room)
 main.append((document.querySelector('template') as HTMLTemplateElement).content)
 showNote(room, element('note'))
 showMicrophone(room)

@@ -4,7 +4,7 @@ import 'comity'
 declare module 'comity' {
   // `variables`, `channels`, `presence` and `state` can be declared here too.
   interface Register {
-    // Add each key or pattern that the app stores. The tutorial counts each person's claps.
+    // Replace this example with each key or pattern that the app stores.
     store: { [key: `claps/${string}`]: number }
   }
 }
