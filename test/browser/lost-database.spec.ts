@@ -1,7 +1,6 @@
 /** With SQLite, Chromium has a file for each database, so one can be lost alone. */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { blockOf } from '../recipes/blocks.js'
 import { expect, onlyInAll, openTab, type Tab, unless } from './kit.js'
 import { type Profile, test } from './profiles.js'
 import { loadBuild } from './released.js'
@@ -144,8 +143,11 @@ test("the manual's logout deletes a private room, and neither that nor clearData
   const withoutSecret = page.evaluate(() => window.kit.comity.forget('minutes', { acceptDataLoss: true }))
   await expect(withoutSecret).rejects.toThrow('TypeError: options.secret')
 
-  const recipe = blockOf('docs/guide/backups.md', 'await forget(').text.replace(/^import .*/, '')
-  await page.evaluate(`(async ({ room, comity: { forget } }, secret) => {${recipe}\n})(kit, '${secret}')`)
+  await page.evaluate(async (secret) => {
+    const { room, comity } = window.kit
+    await room.leave()
+    await comity.forget(room.name, { secret, acceptDataLoss: true })
+  }, secret)
 
   await open()
   expect(await read({ page })).toEqual({ text: '', isLost: false })

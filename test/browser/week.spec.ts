@@ -1,6 +1,5 @@
 /** People who are not online together, each with a browser profile on the disk. */
 import type { Waiting } from '../../src/index.js'
-import { blockOf } from '../recipes/blocks.js'
 import { expect, onlyInAll, type PageJoinOptions, type Tab, unless, until } from './kit.js'
 import { type Profile, test } from './profiles.js'
 import { loadBuild } from './released.js'
@@ -297,8 +296,11 @@ test('forget is refused under an open tab, then deletes this room alone, and an 
   await other.reload(`${name}:2`)
   await save(other, 'p1', 'of another room')
   await tab.join(name)
-  const recipe = blockOf('docs/guide/backups.md', 'await forget(').text.replace(/^import .*|secret, /g, '')
-  await tab.page.evaluate(`(async ({ room, comity: { forget } }) => {${recipe}\n})(kit)`)
+  await tab.page.evaluate(async () => {
+    const { room, comity } = window.kit
+    await room.leave()
+    await comity.forget(room.name, { acceptDataLoss: true })
+  })
   expect(await forget()).toMatchObject({ ok: true })
   const remains = await tab.page.evaluate(async () => [
     ...(await indexedDB.databases()).map((database) => String(database.name)),

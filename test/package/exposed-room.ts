@@ -1,5 +1,15 @@
 import type { Project } from '../tools/project.js'
 
+/** Code for `exposeRoom`: a button whose clicks each person counts in a key of her own. */
+export const applause = `
+const clap = document.createElement('button')
+clap.textContent = 'Applause'
+clap.onclick = () => room.store.update('claps/' + room.user, (count = 0) => count + 1)
+room.store.observeAll('claps/').subscribe((counts) => {
+  clap.textContent = 'Applause: ' + [...counts.values()].reduce((sum, { value }) => sum + value, 0)
+})
+document.querySelector('footer')?.before(clap)`
+
 /** Makes the React starter's room the global `room`, and runs `code` once for each room. */
 export function exposeRoom(app: Pick<Project, 'read' | 'write'>, code = ''): void {
   app.write(

@@ -1,5 +1,5 @@
 /**
- * The whole programs of README and its seven pages, as their Markdown has them. They take the place of the starter's
+ * The first programs of the guide's main pages, as their Markdown has them. They take the place of the starter's
  * main file, and are built and served by the commands of guide/deployment.md. Ann has a fast line, and Ben a slow one.
  */
 import { basename } from 'node:path'
@@ -8,7 +8,8 @@ import { setTimeout as pass } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, it } from 'vitest'
 import { SlowLine } from '../../bench/slow-line.js'
 import { freePort } from '../../scripts/port.js'
-import { blocksOf, docPages, firstPath } from '../recipes/blocks.js'
+import { blocksOf, docPages } from '../recipes/blocks.js'
+import { nimProgram } from '../recipes/nim.js'
 import { isThorough } from '../thorough.js'
 import { expect as patient, samplesOf } from '../tools/desk.js'
 import { Project } from '../tools/project.js'
@@ -25,12 +26,12 @@ const roundTrip = 600
 const stoppedFor = 16_000
 const stun = 'stun:127.0.0.1:3478'
 
-/** Each whole program, by the name of its room. README's room has the name `readme` here. */
+const firstSamples = ['room', 'store', 'locks', 'offline', 'reducer', 'forms'].flatMap((page) =>
+  blocksOf(`docs/guide/${page}.md`).slice(0, 1),
+)
+/** Each program, by the name of its room. */
 const programs = new Map(
-  blocksOf([...firstPath(), 'docs/guide/forms.md']).flatMap(({ at, text }) => {
-    const [, name] = /await openRoom\('(\w+)'/.exec(text) ?? []
-    return name ? [[at.startsWith('README') ? 'readme' : name, text] as const] : []
-  }),
+  [...firstSamples, nimProgram()].map(({ text }) => [/await openRoom\('(\w+)'/.exec(text)?.[1] ?? '', text]),
 )
 
 let app: Project
@@ -42,6 +43,8 @@ beforeAll(async () => {
   app = new Project()
   await copyReactStarter(app)
   for (const [name, text] of programs) app.write(`src/programs/${name}.ts`, text)
+  const withOptions = programs.get('trip')?.replace("openRoom('trip')", "openRoom('trip', options)")
+  app.write('src/programs/published.ts', `import { options } from '../room.ts'\n${withOptions}`)
   // The build checks the types of the other pages' first samples too, under the starter's `types.ts`.
   for (const page of docPages().filter((page) => page.startsWith('docs/guide/')))
     app.write(`src/${basename(page, '.md')}-sample.tsx`, blocksOf(page)[0]?.text ?? '')
@@ -124,8 +127,8 @@ async function keeps({ page }: Visitor, typed: string, texts: () => Promise<stri
 }
 
 const stories: Record<string, () => Promise<void>> = {
-  async readme() {
-    const { ann, ben, link } = await begin('readme')
+  async pen() {
+    const { ann, ben, link } = await begin('pen')
     await sees(ann, 'Only you have the pen')
     await visit(ben, link, 'Ben')
     await isSaved(ben)
@@ -160,21 +163,6 @@ const stories: Record<string, () => Promise<void>> = {
     await ben.press('Score')
     for (const person of [ann, ben]) await sees(person, 'Score: 5')
   },
-  async talk() {
-    const { ann, ben, link } = await begin('talk')
-    await hurry(ben, 'button')
-    await visit(ben, link, 'Ben')
-    await sees(ann, 'Ben presents')
-    await ben.press('Next slide')
-    await sees(ann, 'Slide 2')
-    await ann.press('Present')
-    await stop(ben, () => ann.press('Next slide'))
-    for (const text of ['Slide 3', 'Ann presents', 'You have lost the lock']) await sees(ben, text)
-    await ben.press('Present')
-    await ann.press('Stop')
-    await ben.press('Next slide')
-    await sees(ann, 'Slide 4')
-  },
   async trip() {
     const { ann, ben, link } = await begin('trip')
     await field(ann).fill('Porto')
@@ -206,7 +194,7 @@ const stories: Record<string, () => Promise<void>> = {
     await isSaved(ann)
     await hurry(ben, 'button')
     await visit(ben, link)
-    await sees(ann, /Fields: \d,\d$/)
+    await sees(ann, /Positions: \d,\d$/)
     await stop(ben, () => ann.press('Roll'))
     const before = await ann.page.getByRole('button', { name: 'Roll' }).innerText()
     await sees(ben, before)
@@ -254,23 +242,13 @@ const stories: Record<string, () => Promise<void>> = {
 
 describe.skipIf(process.platform === 'win32')('the first path', { timeout: 300_000 }, () => {
   it('has a story for each whole program', () => {
-    expect([...programs.keys()]).toEqual(Object.keys(stories))
+    expect([...programs.keys()].sort()).toEqual(Object.keys(stories).sort())
   })
 
-  it('a pasted sample keeps the versions, the settings of .env.production and the service worker', async () => {
+  it("a pasted sample with the starter's options has the settings of .env.production", async () => {
     const ann = new Visitor(app.folder)
-    await ann.open(`${url}?trip`)
-    await field(ann).fill('Porto')
+    await ann.open(`${url}?published`)
     await isSaved(ann)
-    await ann.press('Menu')
-    await expect(ann.page.getByRole('button', { name: 'Earlier versions' })).toBeVisible()
-    await ann.page.waitForFunction(() => navigator.serviceWorker.controller)
-
-    await ann.page.context().setOffline(true)
-    await ann.page.reload()
-    await expect(field(ann)).toHaveValue('Porto')
-    await ann.page.context().setOffline(false)
-
     await ann.page.addInitScript(() => {
       window.RTCPeerConnection = class extends RTCPeerConnection {
         constructor(configuration?: RTCConfiguration) {

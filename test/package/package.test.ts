@@ -7,7 +7,7 @@ import { type Browser, chromium } from '@playwright/test'
 import { build } from 'esbuild'
 import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { chromiumArgs } from '../../scripts/chromium.js'
 import { root } from '../../scripts/tree.js'
 import { outliveOutage } from '../browser/outage.js'
@@ -19,6 +19,7 @@ import { ours, Project } from '../tools/project.js'
 import { tools } from '../tools/table.js'
 import { compileDeclared, compileLibrary, compilePage, compileServer, resolutions } from '../tools/types.js'
 import { createOffline } from './offline-starter.js'
+import { useStarter } from './starter-app.js'
 import { followTutorial } from './tutorial.js'
 
 /** Bound for what takes some ten seconds on a quiet machine, ms. */
@@ -296,16 +297,18 @@ await room.locks.request('x', async (lock) => { document.title = 'token ' + lock
   }
 })
 
-it(
-  'comity create keeps the app if npm fails, and that app leads through the tutorial',
-  async () => {
-    const app = new Project(folder)
-    onTestFinished(() => app.remove())
+describe('the app that comity create keeps if npm fails', { timeout: 2 * busy }, () => {
+  let app: Project
+  beforeAll(async () => {
+    app = new Project(folder)
     await createOffline(consumer, app)
-    await followTutorial(app)
-  },
-  2 * busy,
-)
+  }, busy)
+  afterAll(() => app?.remove())
+
+  it('does what its README says', () => useStarter(app))
+
+  it('leads through the tutorial', () => followTutorial(app))
+})
 
 describe('in Node', () => {
   it('has a Node peer that works without the optional packages, and names the one that it lacks', async () => {

@@ -8,12 +8,11 @@ import { freePort } from '../../scripts/port.js'
 import type { Room } from '../../src/index.js'
 import { strfry } from '../../src/nostr/test-policies.js'
 import { startRelay } from '../../src/nostr/test-relay.js'
-import { blockOf } from '../recipes/blocks.js'
 import { everyNth, isThorough } from '../thorough.js'
-import { expect, samplesOf } from '../tools/desk.js'
+import { expect } from '../tools/desk.js'
 import { Project } from '../tools/project.js'
 import { enterAs } from './bar.js'
-import { exposeRoom } from './exposed-room.js'
+import { applause, exposeRoom } from './exposed-room.js'
 import { copyReactStarter } from './offline-starter.js'
 import { Visitor } from './visitors.js'
 
@@ -26,10 +25,7 @@ let app: Project
 beforeAll(async () => {
   ;[maker, app] = [new Project(), new Project()]
   await copyReactStarter(app)
-  exposeRoom(
-    app,
-    samplesOf('tutorial.md').find((sample) => sample.includes('clap.onclick')),
-  )
+  exposeRoom(app, applause)
 })
 afterAll(() => Promise.all([maker.remove(), app.remove()]))
 
@@ -194,30 +190,6 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     for (const text of ['Ann speaks', 'Applause: 2']) await bob.sees(text)
     await ann.sees('You speak')
   })
-
-  it.runIf(hosting === 'npm run dev')(
-    "the guide's quiz opens for a lone player, and goes on without a sleeper",
-    async () => {
-      app.write('src/quiz.ts', blockOf('docs/guide/choosing.md', 'buzzer').text)
-      app.write('quiz.html', '<body><script type="module" src="/src/quiz.ts"></script></body>')
-      const [ann, bob] = [new Visitor(maker.folder), new Visitor(maker.folder)]
-      const buzz = async (one: Visitor) => {
-        await one.press('Buzz')
-        for (const text of ['Your answer!', 'Buzz']) await one.sees(text)
-      }
-      let link = `${url}quiz.html`
-      for (const isReturn of [false, true]) {
-        if (isReturn) for (const one of [ann, bob]) await one.close()
-        for (const one of [ann, bob]) {
-          await one.open(link)
-          await buzz(one)
-          link = one.page.url()
-        }
-      }
-      await ann.closeLid()
-      await buzz(bob)
-    },
-  )
 
   it("a developer clears the site's data: her room comes from the mailbox, or one click starts it again", async () => {
     const ann = new Visitor(maker.folder)

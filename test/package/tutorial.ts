@@ -1,219 +1,124 @@
-/** Follows docs/guide/tutorial.md in an app that `comity create` has made. Servers listen on free ports of loopback. */
+/**
+ * Follows docs/guide/tutorial.md from its second step on, in an app that `comity create` has made. Servers listen on
+ * free ports of loopback. `COMITY_SHOTS=FOLDER` saves what the reader sees.
+ */
+import { join } from 'node:path'
 import process from 'node:process'
 import type { Page } from '@playwright/test'
-import { encodeQR } from 'qr'
 import { freePort } from '../../scripts/port.js'
-import { khatru, noteguard, proofOfWork, strfry } from '../../src/nostr/test-policies.js'
-import { startRelay } from '../../src/nostr/test-relay.js'
-import { blockOf } from '../recipes/blocks.js'
 import { atDesk, type Desk, expect, samplesOf } from '../tools/desk.js'
 import type { Project } from '../tools/project.js'
-import { enterAs, statusOf } from './bar.js'
+import { openVersions, statusOf } from './bar.js'
 import { comityOf } from './offline-starter.js'
+import { enterAs } from './plain-app.js'
+import { mainOf } from './starter-app.js'
+
+const [create, form = '', lock = '', check = '', offline = '', preview, options = '', serve = '', ...more] =
+  samplesOf('tutorial.md')
+
+const shows = (page: Page, text: string) => expect(page.locator('main')).toContainText(text)
+const buttonOf = (page: Page, name: string) => page.locator('main').getByRole('button', { name })
+const topicOf = (page: Page) => page.getByRole('textbox', { name: 'Topic' })
+const address = (port: number) => ['--host', '127.0.0.1', '--port', String(port)]
 
 /** Works for both templates. */
 export async function followTutorial(app: Project): Promise<void> {
-  const samples = samplesOf('tutorial.md')
-  const sampleWith = (text: string): string => samples.find((sample) => sample.includes(text)) ?? ''
-  expect(samples.filter((sample) => /^np[mx] /.test(sample))).toEqual([
-    'npm ci\nnpm run create -- ../my-app --cloudflare\ncd ../my-app\nnpm run dev',
-    'npx --package ./comity-VERSION.tgz comity create my-app --cloudflare',
-    'npm run lan',
-    'npm test',
-    // `test/cloudflare` runs this step.
-    'npm run deploy',
-    'npm run build',
+  expect([create, preview, serve, more]).toEqual([
+    'npx --package ./comity-VERSION.tgz comity create my-app\ncd my-app\nnpm run dev',
+    'npm run build\nnpm run preview',
+    samplesOf('deployment.md')[0],
+    [],
   ])
-
   await atDesk(app.folder, async (desk) => {
-    const { a, b } = desk
-    const dev = (...flags: string[]) => desk.start('run', 'dev', '--', '--host', '127.0.0.1', ...flags)
-    const local = (await dev('--port', String(await freePort()))).url
-    await inviteLater(desk, local)
-    await share(desk, local)
-    await b.reload()
-    await expect(b.getByLabel('Note')).toHaveText('Ship it')
-    await typeTogether(desk)
-    await press(b, 'Menu')
-    await b.getByRole('link', { name: 'For later' }).click()
-    await expect(b.getByLabel('Note')).toHaveText('For later')
-
-    const { url, output } = await desk.start('run', 'lan', '--', '--host', '127.0.0.1', '--port', '0')
-    expect(url).toMatch(/^https:/)
-    await expect.poll(output).toContain(encodeQR(url, 'ascii', { border: 4 }).trim())
-    await inviteLater(desk, url)
-    await share(desk, url)
-    await showsCode(await a.context().newPage(), url)
-
-    const isReact = app.read('index.html').includes('main.tsx')
-    const oldScript = /assets\/index-.*?\.js/.exec(app.read('dist-lan/index.html'))?.[0]
-    if (isReact) {
-      app.write('src/applause.tsx', sampleWith('function Applause'))
-      const page = app.read('src/app.tsx').replace('<Microphone />', '<Microphone /><Applause />')
-      app.write('src/app.tsx', `import { Applause } from './applause.tsx'\n${page}`)
-    } else {
-      app.write('src/main.ts', `${app.read('src/main.ts')}${sampleWith('clap.onclick')}\n`)
-    }
-    await expect.poll(output).toContain('Built again')
-    expect(app.read(`dist-lan/${oldScript}`)).toContain('microphone')
-    // One write can start two builds, of which the first has read an empty file.
-    await expect(async () => {
-      for (const page of [a, b]) await page.reload()
-      for (const page of [a, b]) await expect(page.locator('main')).toContainText('Applause', { timeout: 20_000 })
-    }).toPass({ timeout: 120_000 })
-    for (const page of [a, b]) await press(page, 'Applause')
-    for (const page of [a, b]) await expect(page.getByText('Applause: 2')).toBeVisible()
-    expect(await a.evaluate(() => navigator.serviceWorker.getRegistrations())).toEqual([])
+    await meet(desk, app)
+    await workOffline(desk, app)
+    await deploy(desk, app)
   })
-  expect(await app.try('npm', 'test')).toMatchObject({ status: 0, text: expect.not.stringContaining('comity signal') })
-  await atDesk(app.folder, (desk) => publish(desk, app, sampleWith('VITE_RELAYS')))
 }
 
-/** The guide's quiz, pasted over the app, works in `vite preview`. */
-async function pasteQuiz({ a, b, start }: Desk, app: Project): Promise<void> {
-  app.write(
-    app.read('index.html').includes('main.tsx') ? 'src/main.tsx' : 'src/main.ts',
-    blockOf('docs/guide/choosing.md', 'buzzer').text,
-  )
-  // The sample meets where this file says.
-  app.write('.env.production', 'VITE_SIGNALING=/signal')
-  await app.run('npm', 'run', 'build')
-  const { url } = await start('run', 'preview', '--', '--host', '127.0.0.1', '--port', String(await freePort()))
-  await a.goto(url)
-  await expect(a.getByRole('button', { name: 'Buzz' })).toBeEnabled()
-  await b.goto(a.url())
-  await expect(b.getByRole('button', { name: 'Buzz' })).toBeEnabled()
-  await expect(b.locator('body')).toContainText('2 people are here')
+function append(app: Project, sample: string): void {
+  app.write(mainOf(app), `${app.read(mainOf(app))}\n${sample}\n`)
 }
 
-async function publish(desk: Desk, app: Project, settings: string): Promise<void> {
-  const { a, b } = desk
-  // A static host may have the app in a folder.
-  const url = `${await app.serve('.')}dist/`
-  const build = async (words: string, status = 0): Promise<void> => {
-    for (const page of [a, b]) await page.goto('about:blank')
-    expect(await app.try('npm', 'run', 'build')).toMatchObject({ status, text: expect.stringContaining(words) })
-  }
-  const nameRelays = (...urls: string[]): void => {
-    const onLoopback = settings.replace(/wss:.*/, urls.join(',')).replace(/stun:.*/, '')
-    expect(onLoopback).not.toContain('example.org')
-    app.write('.env.production', onLoopback)
-  }
-
-  // The app as it was made, served as docs/guide/deployment.md says.
-  const [command = 'no command'] = /^npx .*$/m.exec(samplesOf('deployment.md')[0] ?? '') ?? []
-  await build(command)
-  const port = String(await freePort())
-  const args = [comityOf(app), ...command.split(' ').slice(3), '--host', '127.0.0.1', '--port', port]
-  await inviteLater(desk, await app.start(process.execPath, args, `http://127.0.0.1:${port}/`))
-
-  app.write('.env.production', 'VITE_SIGNALING=')
-  await build('Only tabs of one browser meet')
-  const tab = await a.context().newPage()
-  await share({ a, b: tab }, url, 'in one browser')
-  await expect(a.locator('footer')).toContainText('Only tabs of one browser meet')
-  await tab.close()
-
-  nameRelays('no-url')
-  await build('VITE_RELAYS: expected URLs that begin with wss://', 1)
-
-  const relays = await Promise.all([noteguard(), khatru(), strfry()].map((policy) => startRelay(policy)))
-  for (const relay of relays) desk.defer(relay.close)
-  nameRelays(...relays.map((relay) => relay.url))
-  await build(`Pages meet through the relay ${relays[0]?.url}`)
-  await share(desk, url)
-  for (const relay of relays) expect(relay.counts).toMatchObject({ refusals: 0, bans: 0, sockets: 2 })
-
-  // An invitation waits while its room's only member is away.
-  await makeRoom(a, url)
-  const invitation = a.url()
-  await a.goto('about:blank')
-  await b.goto(invitation)
-  await expect(statusOf(b)).toHaveText('Waiting for a person who has this room')
-  await a.goto(invitation)
-  await enterAs(b, 'Ben')
-  await expect(b.locator('body')).toContainText('2 here')
-
-  const [useless, dead] = [await startRelay(proofOfWork), await startRelay(strfry())]
-  desk.defer(useless.close)
-  await dead.close()
-  nameRelays(useless.url, dead.url)
-  await build(dead.url)
-  await makeRoom(a, url)
-  for (const words of ['Still looking for the others', 'pow: 28', useless.url, dead.url])
-    await expect(statusOf(a)).toContainText(words)
-  await expect(a.getByLabel('Note')).toBeEditable()
-  expect(useless.counts).toMatchObject({ events: 1, sockets: 1 })
-
-  await pasteQuiz(desk, app)
-}
-
-async function makeRoom(page: Page, url: string): Promise<void> {
-  await page.goto('about:blank')
-  await page.goto(`${url}#new`)
-  await enterAs(page, 'Ada')
-}
-
-/** The first page makes a room and invites the second. They share the note, and take turns at the microphone. */
-async function share({ a, b }: Pick<Desk, 'a' | 'b'>, url: string, where?: 'in one browser'): Promise<void> {
-  await makeRoom(a, url)
-  await a.getByLabel('Note').fill('Ship it')
-  await press(a, 'Invite')
-  await b.goto(await a.getByLabel('Invite link', { exact: true }).inputValue())
-  if (!where) await enterAs(b, 'Ben')
-  await expect(b.getByLabel('Note')).toHaveText('Ship it')
-  for (const [page, button, words] of [
-    [a, 'Speak', 'Ada speaks'],
-    [b, 'Speak', 'Ada speaks, 1 waiting'],
-    [b, 'Cancel', 'Ada speaks'],
-    [b, 'Speak', 'Ada speaks, 1 waiting'],
-    [a, 'Done', 'You speak'],
-  ] as const) {
-    await press(page, button)
-    await expect(b.locator('#microphone')).toHaveText(words)
-  }
-}
-
-/** The second page opens an invitation after the first has left. */
-async function inviteLater({ a, b }: Desk, url: string): Promise<void> {
-  await a.goto(url)
+/** The steps in the development server, which reloads both pages after each change. */
+async function meet({ a, b, start }: Desk, app: Project): Promise<void> {
+  app.write(mainOf(app), `${form}\n`)
+  await a.goto((await start('run', 'dev', '--', ...address(await freePort()))).url)
   await enterAs(a, 'Ada')
-  await expect(statusOf(a)).toHaveText('Saved')
-  // Polling from outside could miss so short a notice.
-  const saving = a.waitForFunction(
-    (status) => status?.textContent?.includes('Saving…') && document.body.innerText.includes('For later'),
-    await statusOf(a).elementHandle(),
-  )
-  await Promise.all([saving, a.getByLabel('Note').fill('For later')])
+  await a.getByRole('button', { name: 'Invite' }).click()
+  await b.goto(await a.getByLabel('Invite link', { exact: true }).inputValue())
+  await enterAs(b, 'Ben')
+  await topicOf(a).fill('Release')
+  await expect(topicOf(b)).toHaveValue('Release')
+  await expect(b.getByText('Ada is editing')).toBeVisible()
+  await topicOf(a).blur()
+  await expect(topicOf(b)).toBeEditable()
+  await expect(statusOf(a)).toHaveText(/^Saved/)
+
+  append(app, lock)
+  await buttonOf(a, 'Speak').click()
+  await shows(b, 'Ada speaks')
+  await buttonOf(b, 'Speak').click()
+  await expect(buttonOf(b, 'Waiting')).toBeVisible()
+  await buttonOf(a, 'Done').click()
+  await shows(a, 'Ben speaks')
+  await buttonOf(b, 'Done').click()
+  await shows(a, 'No speaker')
+
+  append(app, check)
+  await buttonOf(a, 'Ready').click()
+  await shows(b, '1 of 2 are ready')
+  await buttonOf(a, 'Speak').click()
+  await a.getByRole('textbox', { name: 'Decisions' }).fill('Ship it on Friday')
+  await expect(b.getByRole('textbox', { name: 'Decisions' })).toHaveValue('Ship it on Friday')
+  const folder = process.env['COMITY_SHOTS']
+  if (folder) await b.screenshot({ path: join(folder, 'tutorial.png'), fullPage: true })
+  await buttonOf(b, 'Ready').click()
+  for (const page of [a, b]) await shows(page, 'The meeting has begun')
+  for (const page of [a, b]) await page.goto('about:blank')
+}
+
+async function workOffline({ a, start }: Desk, app: Project): Promise<void> {
+  append(app, offline)
+  await app.run('npm', 'run', 'build')
+  const port = await freePort()
+  const url = `http://127.0.0.1:${port}/`
+  async function whilePreviewing(work: () => Promise<unknown>): Promise<void> {
+    const { stop } = await start('run', 'preview', '--', ...address(port))
+    await work()
+    stop()
+    await expect(() => expect(fetch(url)).rejects.toThrow()).toPass()
+  }
+
+  await whilePreviewing(async () => {
+    await a.goto(url)
+    await enterAs(a, 'Ada')
+    await expect(statusOf(a)).toHaveText('Saved')
+    await a.waitForFunction(() => navigator.serviceWorker.controller)
+  })
+  await a.reload()
+  await topicOf(a).fill('On the train')
+  await expect(statusOf(a)).toContainText('Only on this device')
+  await whilePreviewing(() => expect(statusOf(a)).toHaveText('Saved'))
+  await a.goto('about:blank')
+}
+
+/** Ben opens his invitation after Ada has left. */
+async function deploy({ a, b }: Desk, app: Project): Promise<void> {
+  app.write(mainOf(app), app.read(mainOf(app)).replace(/^const room = .*/m, options))
+  const [, command = ''] = serve.split('\n')
+  expect(await app.try('npm', 'run', 'build')).toMatchObject({ status: 0, text: expect.stringContaining(command) })
+  const port = await freePort()
+  const args = [comityOf(app), ...command.split(' ').slice(3), ...address(port)]
+  await a.goto(await app.start(process.execPath, args, `http://127.0.0.1:${port}/`))
+  await enterAs(a, 'Ada')
+  await topicOf(a).fill('For later')
+  await topicOf(a).blur()
+  await openVersions(a)
   await expect(statusOf(a)).toHaveText('Saved')
   const invitation = a.url()
   await a.goto('about:blank')
   await b.goto(invitation)
   await enterAs(b, 'Ben')
-  await expect(b.getByLabel('Note')).toHaveText('For later')
-  await expect(statusOf(b)).toHaveText('Saved')
-}
-
-/** The page has no QR code at 127.0.0.1, so this one gets there by a name. */
-async function showsCode(page: Page, url: string): Promise<void> {
-  await makeRoom(page, url.replace('127.0.0.1', 'laptop.localhost'))
-  const code = async () => decodeURIComponent((await page.getByRole('img').getAttribute('src')) ?? '')
-  expect(await code()).toContain(encodeQR(page.url(), 'svg', { border: 4 }))
-  await expect(statusOf(page)).toHaveText('Saved')
-  for (const name of ['Menu', 'Replace the link', 'Replace it']) await press(page, name)
-  await page.getByText('This is the new link.').waitFor()
-  await expect.poll(code).toContain(encodeQR(page.url(), 'svg', { border: 4 }))
-  await page.close()
-}
-
-/** Both pages type at once, one at each end of the note. Each keeps its letters and its caret. */
-async function typeTogether({ a, b }: Desk): Promise<void> {
-  await a.getByLabel('Note').press('Home')
-  await b.getByLabel('Note').press('End')
-  await Promise.all([a.keyboard.type('Ada says: '), b.keyboard.type(' on Friday')])
-  for (const page of [a, b]) await expect(page.getByLabel('Note')).toHaveText('Ada says: Ship it on Friday')
-}
-
-function press(page: Page, name: string): Promise<void> {
-  return page.getByRole('button', { name }).click()
+  await expect(topicOf(b)).toHaveValue('For later')
 }

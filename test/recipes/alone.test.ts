@@ -221,6 +221,5 @@ it.each([false, true])('a plan stays checked out through a journey (taken over: 
 })
 
 itRunsEveryBlock(manual, {
-  'await forget(': 'needs IndexedDB: test/browser/week.spec.ts runs it',
   logOut: 'needs a mailbox: logout.test.ts runs it',
 })

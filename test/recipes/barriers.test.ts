@@ -1,15 +1,15 @@
 import { expect, it, vi } from 'vitest'
-import type { JoinOptions } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { createNetwork } from '../../src/testing/index.js'
 import { withLease } from '../scenario/story.js'
 import {
-  blankPage,
   blockOf,
   countPeople,
   evaluate,
   failing,
   failure,
+  guideOptions,
+  guideRoom,
   itRunsEveryBlock,
   RecipeStory,
   threeTabs,
@@ -57,28 +57,50 @@ it('an arrival ends with leave(), and stays over a reload', async () => {
 
 it('two people who are online in turn play a round, and neither sees the open move', async () => {
   await using network = createNetwork()
-  async function visit(user: string, move: string) {
-    const [tab, document] = [network.page(user), blankPage()]
-    const join = (name: string, options: JoinOptions) => tab.join(name, { ...options, user })
-    evaluate(blockOf(manual, "'duel'"), { join, document, yourName: user }).catch(expect.unreachable)
+  async function visit(user: string, value: string) {
+    const [tab, showRound] = [network.page(user), vi.fn()]
+    const room = await tab.join(guideRoom, { ...guideOptions, user })
+    countPeople(room)
+    const given = { room, showRound, showError: () => {} }
+    const move = await evaluate<(value: string) => unknown>(blockOf(manual, "'duel'"), given, 'move')
     await network.advance(5_000)
-    const board = () => document.querySelector('pre')?.textContent
-    const [before, button] = [board(), [...document.querySelectorAll('button')].find((one) => one.textContent === move)]
-    // A double tap is one move, also if the round passes between its halves.
-    for (const timeStamp of [1_000, 1_400]) {
-      const tap = new (document.defaultView as typeof window).MouseEvent('click')
-      button?.dispatchEvent(Object.defineProperty(tap, 'timeStamp', { value: timeStamp }))
-      await network.advance(400)
-    }
+    const before = showRound.mock.lastCall
+    move(value)
     await network.advance(5_000)
-    const seen = [before, board(), button?.disabled]
+    const seen = [before, showRound.mock.lastCall]
     tab.close()
     return seen
   }
-  const result = 'ada: Rock\nbob: Paper\nRound 2: '
-  expect(await visit('ada', 'Rock')).toEqual(['Round 1: 0 moved', 'Round 1: 1 moved', true])
-  expect(await visit('bob', 'Paper')).toEqual(['Round 1: 1 moved', `${result}0 moved`, false])
-  expect(await visit('ada', 'Paper')).toEqual([`${result}0 moved`, `${result}1 moved`, true])
+  const result = new Map(Object.entries({ ada: 'Rock', bob: 'Paper' }))
+  expect(await visit('ada', 'Rock')).toEqual([false, true].map((hasMoved) => [1, hasMoved, undefined]))
+  expect(await visit('bob', 'Paper')).toEqual([
+    [1, false, undefined],
+    [2, false, result],
+  ])
+  expect(await visit('ada', 'Paper')).toEqual([false, true].map((hasMoved) => [2, hasMoved, result]))
+})
+
+it('a spectator sees each result and holds up no round, and neither does a player who has begun to watch', async () => {
+  const { story, tabs } = await people('spectator', 'ada', 'bob', 'dan', 'eve')
+  async function enter(tab: SimTab, isSpectator: boolean) {
+    countPeople(tab.page.room)
+    const showVotes = vi.fn()
+    type Calls = { vote(value: string): Promise<unknown>; watchFromNowOn(): Promise<void> }
+    const block = blockOf(manual, 'isSpectator')
+    const calls = await story.run<Calls>(tab, block, { isSpectator, showVotes }, '{ vote, watchFromNowOn }')
+    return { ...calls, shown: () => Object.fromEntries(showVotes.mock.lastCall?.[0] ?? []) }
+  }
+  const [ada, bob, dan] = [await enter(tabs[0], false), await enter(tabs[1], false), await enter(tabs[2], false)]
+  const eve = await enter(tabs[3], true)
+  for (const { vote } of [ada, bob]) story.watch(vote('Rome'))
+  await story.pass(5_000)
+  expect(eve.shown()).toEqual({})
+  await story.settle(dan.watchFromNowOn())
+  await story.pass(500)
+  expect(eve.shown()).toEqual({ ada: 'Rome', bob: 'Rome' })
+  for (const { vote } of [ada, bob]) story.watch(vote('Oslo'))
+  await story.pass(500)
+  for (const { shown } of [dan, eve]) expect(shown()).toEqual({ ada: 'Oslo', bob: 'Oslo' })
 })
 
 it('everyone who is here votes, from any tab, and a latecomer is offered the next round', async () => {

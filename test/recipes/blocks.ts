@@ -19,12 +19,6 @@ export function docPages(): string[] {
   return ['README.md', ...files.filter((file) => file.endsWith('.md') && !file.startsWith('docs/reference/api'))]
 }
 
-/** README, and the seven pages that it tells a newcomer to read. */
-export function firstPath(): string[] {
-  const links = readFileSync(join(root, 'README.md'), 'utf8').matchAll(/^\d\. \[.*\]\((.+)\)/gm)
-  return ['README.md', ...[...links].map(([, page = '']) => page)]
-}
-
 /** The path of a page, or the paths of a topic's pages in the guide and the reference. */
 export type Pages = string | readonly string[]
 

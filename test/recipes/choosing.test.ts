@@ -1,11 +1,9 @@
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { Doc } from 'yjs'
-import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { ComityProvider } from '../../src/yjs/index.js'
 import { codeIn, tableOf } from './blocks.js'
-import { formPage, typeInto } from './form-page.js'
-import { blockOf, countPeople, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
+import { countPeople, RecipeStory } from './harness.js'
 
 const page = 'docs/guide/choosing.md'
 
@@ -35,51 +33,3 @@ it('each call works or waits offline as its row says, and succeeds when the page
   story.heal()
   for (const { started } of rows) await story.end(started)
 })
-
-async function planQuiz() {
-  const trip = await planWitnessedTrip()
-  async function open(browser: string) {
-    const [document, tab] = [formPage(), trip.network.page(browser)]
-    const setTimeout = vi.fn()
-    await trip.done(evaluate(blockOf(page, 'buzzer'), { document, join: tab.join, setTimeout }))
-    const input = document.querySelector('input') as HTMLInputElement
-    const button = document.querySelector('button') as HTMLButtonElement
-    const type = (text: string): void => typeInto(input, text)
-    await trip.until(() => !input.readOnly)
-    const says = (label: string) => trip.until(() => button.textContent === label)
-    return { tab, input, type, button, says, endAnswer: () => setTimeout.mock.lastCall?.[0]() }
-  }
-  const [ann, ben] = [await open('ann'), await open('ben')]
-  for (const { says } of [ann, ben]) await says('Buzz')
-  await trip.network.advance(3_000)
-  return { ...trip, open, ann, ben }
-}
-
-it('one of two players who press at once wins the buzzer, which is then free again', async () => {
-  const { ann, ben, network } = await planQuiz()
-  for (const { button } of [ann, ben]) button.click()
-  await network.advance(1_000)
-  expect([ann, ben].map(({ button }) => button.textContent).sort()).toEqual(['Too late', 'Your answer!'])
-  for (const { endAnswer } of [ann, ben]) endAnswer()
-  for (const { says } of [ann, ben]) await says('Buzz')
-})
-
-it('a question that is typed offline outlives its tab, and reaches the other browser later', async () => {
-  const { ann, ben, open, network, until } = await planQuiz()
-  network.goOffline('ann')
-  ann.type('Why?')
-  await network.advance(1_000)
-  ann.tab.crash()
-  expect([(await open('ann')).input.value, ben.input.value]).toEqual(['Why?', 'Type a question'])
-  network.goOnline('ann')
-  await until(() => ben.input.value === 'Why?')
-})
-
-it('a player whose only partner has vanished plays on', async () => {
-  const { ann, ben } = await planQuiz()
-  ann.tab.crash()
-  ben.button.click()
-  await ben.says('Your answer!')
-})
-
-itRunsEveryBlock(page)

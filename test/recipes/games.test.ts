@@ -4,6 +4,7 @@ import { mailbox } from '../../src/mailbox/index.js'
 import { type Replicated, replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
 import { blankPage, blockOf, evaluate, guideOptions, guideRoom, itRunsEveryBlock, loggedErrors } from './harness.js'
+import { nimProgram } from './nim.js'
 
 const page = 'docs/guide/games.md'
 const reference = 'docs/reference/games.md'
@@ -12,7 +13,7 @@ const reference = 'docs/reference/games.md'
 async function nim(network: TestNetwork, user: string, browser = user) {
   const [tab, document] = [network.page(browser), blankPage()]
   const join = (name: string, options: JoinOptions) => tab.join(name, { ...options, user })
-  await evaluate(blockOf(page, "'nim'"), { join, replicate, document, yourName: user })
+  await evaluate(nimProgram(), { join, replicate, document, yourName: user })
   await network.advance(5_000)
   const inPlaces = () => [...document.querySelectorAll('button')].filter(({ hidden }) => !hidden)
   const shown = () => inPlaces().filter(({ disabled }) => !disabled)

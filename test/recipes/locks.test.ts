@@ -31,53 +31,30 @@ describe.each([
   })
 })
 
-/** A page with the first sample, whose person has pressed "Present". */
-async function openTalk(story: RecipeStory, tab: SimTab, yourName = 'Ann') {
-  const document = blankPage()
-  await story.run(tab, block("'talk'"), { document, yourName })
-  type Parts = [Element, HTMLButtonElement, HTMLButtonElement, Element]
-  const [slide, button, next, hint] = [...document.body.children] as Parts
-  button.click()
-  await story.pass(1_000)
-  return { button, next, shown: () => [slide, button, hint].map(({ textContent }) => textContent) }
-}
-
-it('a waiting page names the holder, and goes on from its last slide', async () => {
-  const story = new RecipeStory('holder')
-  const [a, b] = (await story.open(1, 1)) as [SimTab, SimTab]
-  const [ann, ben] = [await openTalk(story, a), await openTalk(story, b, 'Ben')]
-  expect([ben.shown(), ben.next.disabled]).toEqual([['Slide 1. Ann presents', 'Waiting', ''], true])
-  for (const button of [ann.next, ann.next, ann.button]) button.click()
-  await story.pass(1_000)
-  expect([ann.shown(), ann.next.disabled]).toEqual([['Slide 3. Ben presents', 'Present', ''], true])
-  expect([ben.shown(), ben.next.disabled]).toEqual([['Slide 3. Ben presents', 'Stop', ''], false])
+it('one page has the pen, the next one gets it when that page leaves, and is told when it loses it', async () => {
+  const { story, a, b, c } = await threeTabs('pen')
+  async function open(tab: SimTab) {
+    const document = blankPage()
+    await story.run(tab, block('the pen'), { document })
+    await story.pass(1_000)
+    return (text: string) => document.body.textContent.includes(text)
+  }
+  const [annSees, benSees] = [await open(a), await open(b)]
+  expect([annSees('you have the pen'), benSees('you have the pen')]).toEqual([true, false])
+  await story.leave(a)
+  await story.until(() => benSees('you have the pen'))
+  await story.acquire(c, 'pen', { steal: true })
+  await story.until(() => benSees('You have lost it'))
 })
 
-it('a page that has lost its lock says so, turns no slide, and can ask again', async () => {
+it.each([false, true])('a fenced write counts only while its lock is held (stolen: %s)', async (isStolen) => {
   const { story, a, b } = await threeTabs('late')
-  const { button, next, shown } = await openTalk(story, a)
-  const thief = await story.acquire(b, 'stage', { steal: true })
-  await story.pass(500)
-  expect([shown().slice(1), next.disabled]).toEqual([['Present', 'You have lost the lock'], true])
-  next.disabled = false
-  next.click()
-  await story.pass(500)
-  expect(await story.settle(b.page.room.store.get('slide'))).toBeUndefined()
-  button.click()
-  await story.settle(thief.release())
-  await story.until(() => button.textContent === 'Stop')
-  expect(await heldNames(story, b)).toEqual(['stage'])
-})
-
-it('a holder that is cut off pauses before the next one gets the lock', async () => {
-  const story = new RecipeStory('unsure', { registrar: true })
-  const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
+  const summarize = () => a.page.thread.sleep(2_000).then(() => 'Agreed')
+  story.start(a, block('summarize()'), { summarize })
+  await story.pass(1_000)
+  if (isStolen) await story.acquire(b, 'summary', { steal: true })
   await story.pass(3_000)
-  const { next } = await openTalk(story, a)
-  expect(next.disabled).toBe(false)
-  story.cutOff(a, [b, c])
-  await story.settle(b.page.room.locks.acquire('stage'), 30_000)
-  expect(next.disabled).toBe(true)
+  expect((await story.settle(b.page.room.store.get('summary')))?.value).toBe(isStolen ? undefined : 'Agreed')
 })
 
 it('each variant of a request runs its callback, and leaves nothing held', async () => {

@@ -8,7 +8,7 @@ import { blockOf, evaluate, guideOptions, guideRoom, itRunsEveryBlock } from './
 const manual = ['docs/guide/reducer.md', 'docs/reference/reducer.md']
 const block = (quote: string) => blockOf(manual, quote)
 
-type Race = Replicated<{ fields: Record<string, number>; turn: number }, unknown>
+type Race = Replicated<{ positions: Record<string, number>; turn: number }, unknown>
 type Quiz = { quiz: Replicated<unknown, unknown>; tick(): void }
 
 let network: TestNetwork
@@ -37,9 +37,9 @@ it('two players roll in turns, and see the same dice', async () => {
   const ben = await race('ben')
   await network.settle()
   const face = expect.toBeOneOf([1, 2, 3, 4, 5, 6])
-  expect(ben.game.current).toEqual({ fields: { ada: face, ben: face }, turn: 2, last: 'ben' })
+  expect(ben.game.current).toEqual({ positions: { ada: face, ben: face }, turn: 2, last: 'ben' })
   expect(ada.draw).toHaveBeenLastCalledWith(ben.game.current)
-  expect(animate.mock.calls).toEqual([['ben', ben.game.current.fields['ben']]])
+  expect(animate.mock.calls).toEqual([['ben', ben.game.current.positions['ben']]])
 })
 
 it('the roll of an offline phone counts in no later turn', async () => {
@@ -114,7 +114,7 @@ it('a new version migrates the race, and an older page is offered a reload', asy
 it('a deleted race begins again', async () => {
   const { game } = await race('ada')
   await evaluate(block('game.delete()'), { game })
-  expect(game.current).toEqual({ fields: {}, turn: 0, last: null })
+  expect(game.current).toEqual({ positions: {}, turn: 0, last: null })
 })
 
 describe('after a merge', () => {

@@ -18,8 +18,8 @@ export interface Desk {
   /** Each page is in a Chromium of its own. */
   readonly a: Page
   readonly b: Page
-  /** Runs npm in the app. Resolves with the first URL on loopback that it prints, and a reader of all its output. */
-  start(...args: string[]): Promise<{ url: string; output(): string }>
+  /** Runs npm in the app. Resolves with the first URL on loopback that it prints, a reader of its output, and its end. */
+  start(...args: string[]): Promise<{ url: string; output(): string; stop(): void }>
   /** Registers a step for the end. */
   defer(close: () => unknown): void
 }
@@ -51,7 +51,7 @@ export async function atDesk(folder: string, work: (desk: Desk) => Promise<void>
     const output = (): string => stripVTControlCharacters(text)
     const address = /\w+:\/\/127\.0\.0\.1:\d+\/?/
     await expect.poll(output).toMatch(address)
-    return { url: address.exec(output())?.[0] ?? '', output }
+    return { url: address.exec(output())?.[0] ?? '', output, stop: () => killGroup(child) }
   }
   try {
     await work({ a: await open(), b: await open(), start, defer })

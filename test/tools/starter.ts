@@ -3,6 +3,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../../scripts/tree.js'
 import { playBoardAtDesk } from '../package/board.js'
+import { useStarter } from '../package/starter-app.js'
 import { followTutorial } from '../package/tutorial.js'
 import { expect } from './desk.js'
 import { Project, run } from './project.js'
@@ -13,6 +14,7 @@ export const starter: Tool = {
   async check(app) {
     rmSync(app.folder, { recursive: true })
     expect(await run(root, 'npm', ['run', 'create', '--', app.folder])).toMatchObject({ status: 0 })
+    await useStarter(app)
     await followTutorial(app)
   },
 }
@@ -35,6 +37,7 @@ export const reactStarter: Tool = {
       await clone.run('npm', 'ci', '--prefer-offline', '--no-audit')
       const { packages } = JSON.parse(clone.read('package-lock.json'))
       expect(packages['node_modules/comity'].resolved).toMatch(/^file:vendor\//)
+      await useStarter(clone)
       await followTutorial(clone)
     } finally {
       await clone.remove()

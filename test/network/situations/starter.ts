@@ -1,14 +1,13 @@
 /**
  * A new React starter from the installed package, in Chromiums that are 80 ms apart. Three share a board of cards, five
- * click the tutorial's button, and a holder loses its Wi-Fi. `SCREENSHOT=FILE` saves what that holder sees.
+ * click one button, and a holder loses its Wi-Fi. `SCREENSHOT=FILE` saves what that holder sees.
  */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { enterAs } from '../../package/bar.js'
 import { boardSource, playBoard, press } from '../../package/board.js'
-import { exposeRoom } from '../../package/exposed-room.js'
-import { samplesOf } from '../../tools/desk.js'
+import { applause, exposeRoom } from '../../package/exposed-room.js'
 import { build, pack } from '../../tools/pack.js'
 import { Project } from '../../tools/project.js'
 import { distance, type HomePage, origin, serverAddress, situation, until } from '../lab/index.js'
@@ -37,10 +36,7 @@ await situation(
     rmSync(app.folder, { recursive: true })
     await maker.run(maker.own('comity'), 'create', app.folder, '--react')
     app.write('.env.production', `VITE_SIGNALING=/signal\nVITE_STUN=stun:${serverAddress}\n`)
-    exposeRoom(
-      app,
-      samplesOf('tutorial.md').find((sample) => sample.includes('clap.onclick')),
-    )
+    exposeRoom(app, applause)
     const sources = {
       applause: app.read('src/main.tsx'),
       cards: boardSource.replace('signaling:', 'iceServers: [{ urls: meeting.stun }], signaling:'),
