@@ -4,6 +4,7 @@ import type { Page } from '@playwright/test'
 import { afterAll, beforeAll, it } from 'vitest'
 import { freePort } from '../../scripts/port.js'
 import { blockOf, blocksOf, docPages } from '../recipes/blocks.js'
+import { nimProgram } from '../recipes/nim.js'
 import { everyNth } from '../thorough.js'
 import { atDesk, expect } from '../tools/desk.js'
 import { Project } from '../tools/project.js'
@@ -13,7 +14,7 @@ const shows = (page: Page, text: string | RegExp) => expect(page.locator('body')
 const press = (page: Page, name: string) => page.getByRole('button', { name }).click()
 const field = (page: Page) => page.getByRole('textbox')
 const says = (page: Page, text: string | RegExp) => expect(page.getByRole('status')).toHaveText(text)
-const sampleOf = (name: string) => blocksOf(`docs/guide/${name}.md`)[0]?.text ?? ''
+const sampleOf = (name: string) => (name === 'games' ? nimProgram() : blocksOf(`docs/guide/${name}.md`)[0])?.text ?? ''
 
 /** Page `a` has opened the sample, and `b` is blank. */
 type Story = (a: Page, b: Page) => Promise<void>
@@ -28,11 +29,11 @@ async function follow(a: Page, b: Page, first: string, second: string | RegExp, 
 
 const stories: Record<string, Story> = {
   async locks(a, b) {
-    await press(a, 'Present')
-    await follow(a, b, 'Ann presents', 'Ann presents', 'Ben')
-    await press(b, 'Present')
-    for (const name of ['Next slide', 'Stop']) await press(a, name)
-    await shows(b, 'Slide 2. Ben presents')
+    await follow(a, b, 'Only you have the pen', '')
+    await says(b, /^Saved/)
+    await expect(b.locator('body')).not.toContainText('the pen')
+    await a.goto('about:blank')
+    await shows(b, 'Only you have the pen')
   },
   backups: (a, b) => follow(a, b, '1 written, 0 skipped', '1 written, 0 skipped'),
   ballots: (a, b) => follow(a, b, 'accepted. Votes: 1', 'accepted. Votes: 2'),
@@ -52,10 +53,16 @@ const stories: Record<string, Story> = {
     await press(b, 'Clap')
     await shows(a, '👏')
   },
-  async choosing(a, b) {
-    await follow(a, b, 'Buzz', 'Buzz')
-    await press(a, 'Buzz')
-    await shows(b, 'Too late')
+  async deployment(a, b) {
+    await says(a, /^Saved/)
+    // The next release.
+    await b.route('**/src/main.tsx*', async (route) => {
+      const response = await route.fetch()
+      await route.fulfill({ response, body: (await response.text()).replace('shape = 1', 'shape = 2') })
+    })
+    await b.goto(a.url())
+    await shows(a, 'Reload the page')
+    await b.unrouteAll()
   },
   async elections(a, b) {
     await follow(a, b, 'This page hosts', 'Standing by')
@@ -132,15 +139,15 @@ const stories: Record<string, Story> = {
     await shows(b, 'Ann is editing')
     await expect(field(b)).toHaveValue('M')
     await expect(field(b)).not.toBeEditable()
-    for (const name of ['Likes', 'Finish']) for (const page of [a, b]) await press(page, name)
-    for (const page of [a, b]) await shows(page, 'Likes: 2Finish item 2')
+    for (const page of [a, b]) await press(page, 'Likes')
+    for (const page of [a, b]) await shows(page, 'Likes: 2')
     await expect(field(b)).toBeEditable()
   },
   async reducer(a, b) {
     await press(a, 'Roll')
-    await follow(a, b, 'Roll', /Fields: \d$/)
+    await follow(a, b, 'Roll', /Positions: \d$/)
     await press(b, 'Roll')
-    await shows(a, /Fields: \d,\d$/)
+    await shows(a, /Positions: \d,\d$/)
   },
   async room(a, b) {
     await follow(a, b, 'Ann is here', 'Ann is here', 'Ben')

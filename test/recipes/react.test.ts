@@ -48,14 +48,9 @@ function renderIn(room: comity.Room, node: React.ReactNode): View {
   return render(React.createElement(hooks.RoomProvider, { room }, node))
 }
 
-it('the agenda has one editor at a time, counts each like, and goes on when both are ready', async () => {
+it('the agenda has one editor at a time, and counts each like', async () => {
   const drawn = vi.fn()
-  await evaluate(blockOf(manual, 'function Agenda('), {
-    ...hooks,
-    React,
-    useState: React.useState,
-    createRoot: () => ({ render: drawn }),
-  })
+  await evaluate(blockOf(manual, 'function Agenda('), { ...hooks, React, createRoot: () => ({ render: drawn }) })
   const mine = render(drawn.mock.lastCall?.[0])
   await mine.until(/Likes: 0/)
   const theirs = renderIn(
@@ -75,16 +70,7 @@ it('the agenda has one editor at a time, counts each like, and goes on when both
     await eventually(() => expect(element.querySelector(':disabled')).toBeNull())
     for (const button of element.querySelectorAll('button')) button.click()
   }
-  for (const { until } of [mine, theirs]) await until('Likes: 2Finish item 2')
-})
-
-it("the tutorial's applause adds up the claps of both pages", async () => {
-  const block = blockOf('docs/guide/tutorial.md', 'function Applause')
-  const applause = React.createElement(await evaluate<React.FC>(block, { ...hooks, React }, 'Applause'))
-  const views = [renderIn(own, applause), renderIn(other, applause)]
-  for (const { until } of views) await until('Applause: 0')
-  for (const { element } of [...views, ...views]) element.querySelector('button')?.click()
-  for (const { until } of views) await until('Applause: 4')
+  for (const { until } of [mine, theirs]) await until(/Likes: 2$/)
 })
 
 it('the shopping list gets an item, and its tick reaches the other page', async () => {
@@ -97,14 +83,14 @@ it('the shopping list gets an item, and its tick reaches the other page', async 
   await eventually(() => expect(mine.element.querySelector('input')?.checked).toBe(true))
 })
 
-it('the agenda waits for a person who enters after the first click, and counts the click of an unmounted page', async () => {
-  const agenda = React.createElement(await component('Agenda'))
-  const finishOf = ({ element }: View) => element.querySelectorAll('button')[1]
-  const [first, second] = [renderIn(own, agenda), renderIn(other, agenda)]
+it('the ready check waits for a person who enters after the first click, and counts the click of an unmounted page', async () => {
+  const finish = React.createElement(await component('Finish'))
+  const finishOf = ({ element }: View) => element.querySelector('button')
+  const [first, second] = [renderIn(own, finish), renderIn(other, finish)]
   for (const view of [first, second]) await eventually(() => expect(finishOf(view)?.disabled).toBe(false))
   finishOf(first)?.click()
   await eventually(() => expect(finishOf(first)?.disabled).toBe(true))
-  const late = renderIn(await network.page().join(guideRoom, guideOptions), agenda)
+  const late = renderIn(await network.page().join(guideRoom, guideOptions), finish)
   await eventually(() => expect(finishOf(late)?.disabled).toBe(false))
   first.show(null)
   finishOf(second)?.click()
@@ -118,11 +104,11 @@ it('the agenda waits for a person who enters after the first click, and counts t
   expect(view.current.last?.arrived).toContain(own.user)
 })
 
-it('the agenda shows an offline click as pending, and counts it when the page is back', async () => {
-  const agenda = React.createElement(await component('Agenda'))
+it('the ready check shows an offline click as pending, and counts it when the page is back', async () => {
+  const finish = React.createElement(await component('Finish'))
   const phone = await network.page('phone').join(guideRoom, guideOptions)
-  const [mine, theirs] = [renderIn(phone, agenda), renderIn(other, agenda)]
-  const finishOf = ({ element }: View) => element.querySelectorAll('button')[1]
+  const [mine, theirs] = [renderIn(phone, finish), renderIn(other, finish)]
+  const finishOf = ({ element }: View) => element.querySelector('button')
   for (const view of [mine, theirs]) await eventually(() => expect(finishOf(view)?.disabled).toBe(false))
   network.goOffline('phone')
   await network.advance(4_000)
@@ -172,14 +158,6 @@ it("a guest's board follows the title, and says when it is not live or has ended
   await until('Minutes (not live)')
   await serve().revoke(ticket)
   await until('This link has ended.')
-})
-
-it('a clap reaches the other page', async () => {
-  const applause = React.createElement(await component('Applause'))
-  const [mine, theirs] = [renderIn(own, applause), renderIn(other, applause)]
-  await network.settle()
-  mine.element.querySelector('button')?.click()
-  await theirs.until('2 here, 1 claps')
 })
 
 it('a paragraph is locked for the other page, and can be taken again after a loss', async () => {
@@ -271,5 +249,4 @@ it("Svelte's component shares its likes in both directions", async () => {
   await module.exports.unmount(mounted)
 })
 
-itRunsEveryBlock('docs/guide/tutorial.md')
 itRunsEveryBlock(manual, { 'interface Register': 'it has only types' })
