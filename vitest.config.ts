@@ -86,7 +86,12 @@ export default defineConfig({
           ...native,
           name: 'unit',
           include: ['{src,demo,bench,examples}/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: ['test/{package,browser,examples}/**', 'examples/{cards,gates}/**', ...mocking, ...isolated],
+          exclude: [
+            'test/{package,browser,examples}/**',
+            'examples/{cards,gates,rock-paper-scissors}/**',
+            ...mocking,
+            ...isolated,
+          ],
           testTimeout,
           // Test files of one worker share their modules: each is loaded and compiled once.
           isolate: false,
@@ -103,7 +108,7 @@ export default defineConfig({
             'test/examples/*.test.{ts,tsx}',
             'examples/notes/src/*.test.tsx',
             'examples/cards/src/*.test.ts',
-            'examples/gates/*.test.ts',
+            'examples/{gates,rock-paper-scissors}/*.test.ts',
           ],
           environment: 'jsdom',
           testTimeout,

@@ -1,3 +1,4 @@
+// @vitest-environment node
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { namesOf } from '../../src/app/people/people.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
@@ -6,6 +7,8 @@ import { showGame } from './game.js'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
 afterEach(() => void vi.useRealTimers())
+
+const watching = 'This game goes on without you. You play in the next one.'
 
 /** A page with the game. */
 async function player(network: TestNetwork, user: string) {
@@ -43,7 +46,7 @@ it('the game waits for its Start button, hides open moves, and counts each round
   await using network = createNetwork()
   const open = (user: string) => player(network, user)
   const host = await open('ada')
-  expect([host.text(), host.button('Start')?.disabled]).toEqual([['Players: ada', ''], true])
+  expect([host.text(), host.button('Start')?.disabled]).toEqual([['Players: ada', 'Invite a second player'], true])
   host.tab.close()
   const bob = await open('bob')
   expect(bob.text()).toEqual(['Players: ada, bob', ''])
@@ -83,6 +86,7 @@ it('two of three players go on without the third, keep their points, and play a 
   const back = await player(network, 'cy')
   expect(back.button('Rock')).toBeUndefined()
   await back.press('New game')
+  await back.press('End it for all')
   await bob.press('Start')
   for (const { press } of [ada, bob]) await press('Rock')
   await back.press('Paper')
@@ -105,7 +109,27 @@ it('a tap that was meant for the last screen does nothing on the next', async ()
   await expectNoEffect('Paper')
   expect(ada.text()[1]).toBe('Round 2: 0 moved')
   await bob.press('New game')
+  await expectNoEffect('End it for all')
+  await bob.press('End it for all')
   await expectNoEffect('Start')
+})
+
+it('a late visitor reads why she has no move, and is asked before she ends the game of the others', async () => {
+  await using network = createNetwork()
+  const [ada, bob] = [await player(network, 'ada'), await player(network, 'bob')]
+  await ada.press('Start')
+  await ada.press('Rock')
+  await bob.press('Paper')
+  const eve = await player(network, 'eve')
+  expect([eve.notice(), ada.notice()]).toEqual([watching, ''])
+  await eve.press('New game')
+  expect(eve.notice()).toBe('End this game? All points are lost.')
+  await eve.press('Cancel')
+  expect([eve.notice(), ada.text()[0]]).toEqual([watching, 'ada: 0 Rock\nbob: 1 Paper'])
+  await eve.press('New game')
+  await eve.press('End it for all')
+  await ada.press('Start')
+  expect([eve.notice(), eve.button('Rock')?.disabled, eve.button('Cancel')]).toEqual(['', false, undefined])
 })
 
 it('a person whose seat a merge has dropped is told, and the console gets no error', async () => {
@@ -124,8 +148,5 @@ it('a person whose seat a merge has dropped is told, and the console gets no err
   network.healMailbox()
   await network.advance(30_000)
   expect(errors).toEqual([])
-  expect([cy.text(), cy.notice()]).toEqual([
-    ['ada: 0 Rock\nbob: 1 Paper', 'Round 2: 0 moved'],
-    'The game has begun without you',
-  ])
+  expect([cy.text(), cy.notice()]).toEqual([['ada: 0 Rock\nbob: 1 Paper', 'Round 2: 0 moved'], watching])
 })

@@ -12,22 +12,17 @@ export async function showGame(room: Room, parent: HTMLElement): Promise<void> {
   const add = <Tag extends keyof HTMLElementTagNameMap>(tag: Tag, to = parent) =>
     to.appendChild(parent.ownerDocument.createElement(tag))
   const [board, hint, notice, buttons] = [add('pre'), add('p'), add('aside'), add('fieldset')]
+  const problem = add('aside')
   const addButton = (textContent: string, onclick: () => void) =>
     Object.assign(add('button', buttons), { textContent, onclick })
 
   const people = observePeople(room)
-  const match = replicate(room, 'match', {
-    initial,
-    reduce,
-    // A merge can drop a seat that was taken while the others began.
-    onDropped({ action }) {
-      if (action.type === 'sit') notice.textContent = 'The game has begun without you'
-    },
-  })
+  // A merge can drop a seat that was taken while the others began. The page then says that the person has none.
+  const match = replicate(room, 'match', { initial, reduce, onDropped() {} })
   await match.loaded
 
   const nameOf = (user: string) => people.current.get(user)?.name ?? '…'
-  const showError = (error: Error) => notice.replaceChildren(error.message)
+  const showError = (error: Error) => problem.replaceChildren(error.message)
   const send = (step: Step) => match.dispatch({ ...step, table: match.confirmed.table }).catch(showError)
 
   // A barrier keeps its options while it has a move, so each set of players gets a barrier of its own.
@@ -39,13 +34,22 @@ export async function showGame(room: Room, parent: HTMLElement): Promise<void> {
   const isPlaying = (user: string) => hasMoved(user) || people.current.get(user)?.isHere === true
   /** The round of this page's last move. */
   let sentIn = ''
+  /** The table at which this page asks whether to end the game. */
+  let askedAt: number | null = null
   let screen = ''
   let timer: ReturnType<typeof setTimeout> | undefined
 
   const choices = Object.keys(beats).map((value) => addButton(value, () => move(value)))
   const skip = addButton('', () => send({ type: 'keep', seats: match.confirmed.seats.filter(isPlaying) }))
   const start = addButton('Start', () => send({ type: 'start' }))
-  const reset = addButton('New game', () => send({ type: 'reset' }))
+  const reset = addButton('New game', () => ask(match.confirmed.table))
+  const cancel = addButton('Cancel', () => ask(null))
+  const end = addButton('End it for all', () => send({ type: 'reset' }))
+
+  function ask(table: number | null): void {
+    askedAt = table
+    draw()
+  }
 
   function move(value: string): void {
     sentIn = roundOf(view().current.phase)
@@ -60,13 +64,17 @@ export async function showGame(room: Room, parent: HTMLElement): Promise<void> {
   }
 
   function draw(): void {
-    const { seats, isOn } = match.confirmed
+    const { table, seats, isOn } = match.confirmed
+    const [isAsking, isSeated] = [askedAt === table, seats.includes(room.user)]
     start.hidden = isOn
-    reset.hidden = !isOn
-    for (const button of [...choices, skip]) button.hidden = !isOn || !seats.includes(room.user)
+    reset.hidden = !isOn || isAsking
+    cancel.hidden = end.hidden = !isAsking
+    for (const button of [...choices, skip]) button.hidden = !isOn || !isSeated || isAsking
+    if (isAsking) notice.textContent = 'End this game? All points are lost.'
+    else notice.textContent = isOn && !isSeated ? 'This game goes on without you. You play in the next one.' : ''
     if (isOn) drawRound()
     else drawLobby()
-    pauseTapsIfNew([match.confirmed.table, isOn && view().current.phase, skip.hidden].join())
+    pauseTapsIfNew([table, isOn && view().current.phase, skip.hidden, isAsking].join())
   }
 
   function pauseTapsIfNew(shown: string): void {
@@ -81,7 +89,7 @@ export async function showGame(room: Room, parent: HTMLElement): Promise<void> {
     const { seats } = match.confirmed
     start.disabled = seats.length < 2
     board.textContent = `Players: ${seats.map(nameOf).join(', ')}`
-    hint.textContent = ''
+    hint.textContent = start.disabled ? 'Invite a second player' : ''
     if (!seats.includes(room.user) && match.pending === 0) send({ type: 'sit' })
   }
 
