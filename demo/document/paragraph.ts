@@ -4,7 +4,7 @@ import { LockLostError, type Room } from '../../src/index.js'
 import { button, chip, el, messageOf, nextEvent, setText } from '../frame/dom.js'
 import { keyPrefix } from './content.js'
 
-/** The owner of the locks that `bind` takes. A lock is re-entrant for its owner, so the holder can type. */
+/** `bind` takes its locks as `editKey` does, with this owner. A lock is re-entrant for its owner, so the holder can type. */
 const owner = 'comity:edit'
 
 /** The card has a `<fieldset>` named after the number, so `bind` stores it as the record `{ text }`. */

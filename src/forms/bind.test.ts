@@ -64,6 +64,16 @@ it('opens offline, and saves the typing later', async () => {
   expect(await visit('ben', ({ store }) => store())).toEqual({ 'f/note': 'Saved offline' })
 })
 
+it("lets a page type under its own lock with the owner 'comity:edit', which outlasts the edit", async () => {
+  const { ann, ben, holder, until, done, network } = await meet()
+  const [{ note }, his] = [await show(ann.room), (await show(ben.room)).note]
+  await done(ann.room.locks.acquire('f/note', { owner: 'comity:edit' }))
+  await until(() => !note.readOnly)
+  type(note, '!')
+  await network.advance(6_000)
+  expect([holder(), his.value, his.readOnly]).toEqual(['ann', 'None!', true])
+})
+
 it.each([undefined, 1_000])('releases a field after a pause, with idle: %s', async (idle) => {
   const { ann, ben, holder, until, network } = await meet()
   const [{ note }, his] = [await show(ann.room, undefined, { idle }), (await show(ben.room)).note]
