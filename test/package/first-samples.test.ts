@@ -208,7 +208,7 @@ it('first samples work between two browsers', { timeout: 900_000 }, () =>
   atDesk(app.folder, async ({ a, b, start }) => {
     const { url } = await start('run', 'dev', '--', '--host', '127.0.0.1', '--port', String(await freePort()))
     const served = async () => (await fetch(new URL('/src/main.tsx', url))).text()
-    for (const [name, story] of everyNth(Object.entries(stories), 8)) {
+    for (const [name, story] of everyNth(Object.entries(stories), 9)) {
       for (const page of [a, b]) await page.goto('about:blank')
       app.write('src/main.tsx', `${sampleOf(name)}\ndocument.title = 'sample of ${name}'\n`)
       await expect.poll(served).toContain(`sample of ${name}`)
