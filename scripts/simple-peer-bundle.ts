@@ -8,6 +8,7 @@ import { join, resolve } from 'node:path'
 import { type Plugin as BundlePlugin, build } from 'esbuild'
 import { normalizePath, type Plugin } from 'vite'
 import { licensesOf } from './licenses.js'
+import { isNode, parse, walk } from './syntax.js'
 import { root } from './tree.js'
 
 const source = normalizePath(join(root, 'src/network/simple-peer.ts'))
@@ -24,6 +25,29 @@ const standIns: Readonly<Record<string, string>> = {
   'readable-stream': 'own',
 }
 
+/**
+ * The methods of simple-peer for media, for writes to its stream, and for its event `connect`, which polls statistics.
+ * `webrtc.ts` uses none of that.
+ */
+const unusedMethods = new Set([
+  ...['addTransceiver', 'addStream', 'addTrack', 'replaceTrack', 'removeTrack', 'removeStream'],
+  ...['_requestMissingTransceivers', '_onTrack'],
+  ...['bufferSize', '_write', '_onFinish', '_onInterval', '_onChannelBufferedAmountLow'],
+  ...['connected', 'address', 'getStats', '_maybeReady', '_debug'],
+])
+
+/** Empties those methods. They stay, since simple-peer calls some of them. */
+function withoutUnused(code: string): string {
+  const bodies: { start: number; end: number }[] = []
+  walk(parse('simple-peer.js', code), ({ type, key, value }) => {
+    const isUnused = type === 'MethodDefinition' && isNode(key) && unusedMethods.has(String(key.name))
+    if (isUnused && isNode(value)) bodies.push(value)
+    return !isUnused
+  })
+  if (bodies.length !== unusedMethods.size) throw new Error('simple-peer has other methods than the build expects')
+  return bodies.reduceRight((text, { start, end }) => `${text.slice(0, start)}() {}${text.slice(end)}`, code)
+}
+
 const withStandIns: BundlePlugin = {
   name: 'stand-ins',
   setup({ onLoad, onResolve }) {
@@ -35,7 +59,7 @@ const withStandIns: BundlePlugin = {
     }))
     // The stand-in for `debug` logs nothing, so an app's minifier may drop these calls and their texts.
     onLoad({ filter: /simple-peer[\\/]index\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replaceAll('this._debug(', '/* @__PURE__ */ this._debug('),
+      contents: withoutUnused(readFileSync(path, 'utf8')).replaceAll('this._debug(', '/* @__PURE__ */ this._debug('),
     }))
   },
 }

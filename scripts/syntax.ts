@@ -10,6 +10,7 @@ export interface Node {
   readonly arguments?: unknown
   readonly async?: unknown
   readonly await?: unknown
+  readonly body?: unknown
   readonly callee?: unknown
   readonly computed?: unknown
   readonly exportKind?: unknown
@@ -19,9 +20,11 @@ export interface Node {
   readonly importKind?: unknown
   readonly init?: unknown
   readonly key?: unknown
+  readonly kind?: unknown
   readonly label?: unknown
   readonly left?: unknown
   readonly local?: unknown
+  readonly members?: unknown
   readonly name?: unknown
   readonly object?: unknown
   readonly operator?: unknown
@@ -34,6 +37,8 @@ export interface Node {
   readonly shorthand?: unknown
   readonly source?: unknown
   readonly test?: unknown
+  readonly typeAnnotation?: unknown
+  readonly typeName?: unknown
   readonly value?: unknown
 }
 
