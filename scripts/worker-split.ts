@@ -2,8 +2,10 @@
  * Divides the worker's code between two scripts that import nothing. The first has `src/bridge/worker.ts`. The second
  * has what only `src/bridge/worker-late.ts` reaches, and gets the code that both need from a global of the first.
  */
-import { basename } from 'node:path'
+import { readFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
+import { innerNames, outerNames } from './inner-names.js'
 import { root } from './tree.js'
 
 export const workerEntries = ['src/bridge/worker.ts', 'src/bridge/worker-late.ts']
@@ -16,16 +18,25 @@ export interface Script {
 
 /** `inputs` are relative to the repository. `options` apply to the sources, and `target` and `sourcemap` to the result too. */
 export async function splitWorker(options: BuildOptions): Promise<{ first: Script; late: Script; inputs: string[] }> {
-  const { metafile, outputFiles } = await build({
+  const inChunks = {
     ...options,
     entryPoints: workerEntries,
     outdir: 'dist',
     chunkNames: 'shared',
     splitting: true,
     format: 'esm',
-    sourcemap: options.sourcemap ? 'inline' : false,
+    minifySyntax: true,
+    plugins: [...(options.plugins ?? []), byLayers],
     write: false,
     metafile: true,
+  } satisfies BuildOptions
+  const withFullNames = (await build({ ...inChunks, sourcemap: false })).outputFiles.map(({ text }) => text)
+  const { metafile, outputFiles } = await build({
+    ...inChunks,
+    sourcemap: options.sourcemap ? 'inline' : false,
+    mangleProps: new RegExp(
+      `^(${innerNames(withFullNames, outerNames(workerEntries)).join('|').replaceAll('$', '\\$')})$`,
+    ),
   })
   const chunks = new Map(outputFiles.map(({ path, text }) => [basename(path), text]))
   // Only what the second script imports, so that the first one may inline the rest.
@@ -41,6 +52,26 @@ export async function splitWorker(options: BuildOptions): Promise<{ first: Scrip
     ),
   ])
   return { first, late, inputs: Object.keys(metafile.inputs) }
+}
+
+/** What each entry imports before its own imports. */
+const importedFirst: Readonly<Record<string, readonly string[]>> = {
+  'worker.ts': ['machine/machine.ts', 'raft/raft.ts', 'host/host.ts', 'tabs/tab-peer.ts'],
+  // So the shared chunk is the whole first script, and no module is taken from its neighbours.
+  'worker-late.ts': ['bridge/worker.ts'],
+}
+
+/** Keeps the modules of a layer together, since gzip finds repeats only nearby. That saves 1.5 KB. */
+const byLayers: Plugin = {
+  name: 'by-layers',
+  setup({ onLoad, onResolve }) {
+    onResolve({ filter: /^src:/ }, ({ path }) => ({ path: join(root, path.replace(':', '/')), sideEffects: true }))
+    onLoad({ filter: /bridge[\\/]worker(-late)?\.ts$/ }, ({ path }) => {
+      // Without a line break, so that the source map has the lines of the file.
+      const imports = importedFirst[basename(path)]?.map((module) => `import 'src:${module}';`) ?? []
+      return { contents: imports.join('') + readFileSync(path, 'utf8'), loader: 'ts' }
+    })
+  },
 }
 
 /** One minified script of `entry` and the chunks that it imports. */
