@@ -10,6 +10,9 @@ import { root } from './tree.js'
 
 export const workerEntries = ['src/bridge/worker.ts', 'src/bridge/worker-late.ts']
 
+/** Reading them takes a second, and a run of tests bundles the worker many times. */
+let outer: ReadonlySet<string> | undefined
+
 export interface Script {
   readonly code: string
   /** Its source map as JSON, if that was asked for. */
@@ -31,12 +34,12 @@ export async function splitWorker(options: BuildOptions): Promise<{ first: Scrip
     metafile: true,
   } satisfies BuildOptions
   const withFullNames = (await build({ ...inChunks, sourcemap: false })).outputFiles.map(({ text }) => text)
+  outer ??= outerNames(workerEntries)
+  const inner = innerNames(withFullNames, outer)
   const { metafile, outputFiles } = await build({
     ...inChunks,
     sourcemap: options.sourcemap ? 'inline' : false,
-    mangleProps: new RegExp(
-      `^(${innerNames(withFullNames, outerNames(workerEntries)).join('|').replaceAll('$', '\\$')})$`,
-    ),
+    mangleProps: new RegExp(`^(${inner.join('|').replaceAll('$', '\\$')})$`),
   })
   const chunks = new Map(outputFiles.map(({ path, text }) => [basename(path), text]))
   // Only what the second script imports, so that the first one may inline the rest.
