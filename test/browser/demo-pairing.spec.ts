@@ -310,4 +310,17 @@ test.describe('under npm start', onlyInAll, () => {
     await expectMembers([ann, bob])
     await play([ann, bob], [2])
   })
+
+  test('two devices open their room without the server, each as a draft, and pair', async ({ demo, device }) => {
+    const ann = await enter(await device(), demo)
+    const link = ann.url()
+    const bob = await enter(await device(), link)
+    await play([ann, bob], [1])
+    for (const page of [ann, bob]) await page.goto('about:blank')
+    await fetch(new URL('/signaling/stop', demo), { method: 'POST' })
+    for (const page of [ann, bob]) await enter(page, link)
+    await pair(ann, bob)
+    await expectMembers([ann, bob])
+    await play([ann, bob], [2])
+  })
 })
