@@ -79,6 +79,25 @@ it('[S1] a member that returns with its log is in as soon as a newcomer, and get
   expect(server.bytes - bytes).toBeLessThan(10_000)
 })
 
+it.each([
+  ['an open', null],
+  ['a private', new Uint8Array(32).fill(7)],
+])(
+  '[S1] a member that returns to %s room has a lock four round trips after the server has let it in',
+  async (_name, linkKey) => {
+    const { story, arrive } = await found('both', linkKey)
+    const first = arrive(null)
+    await story.until(() => isReady(first))
+    await story.pass(3_000)
+    first.close()
+    await story.pass(30_000)
+    const [began, again] = [story.now, story.sim.openTab(first.browser)]
+    await story.until(() => isReady(again))
+    await story.acquire(again, 'desk')
+    expect((story.now - began) / roundTrip).toBeLessThan(4.5)
+  },
+)
+
 describe.each(['log', 'snapshot', 'variables', 'document'] as const)('[F6] 600 KB of %s', (kind) => {
   const [values, valueBytes] = [10, 60_000]
 

@@ -29,7 +29,7 @@ function createPage() {
     platform.advance(ms)
     await Promise.resolve()
   }
-  return { sockets, join, advance }
+  return { sockets, pool, join, advance }
 }
 
 /** Three rooms that have entered on one socket, a second after each other. */
@@ -182,5 +182,48 @@ describe('on a shared socket', () => {
     expect(socket.closedWith).toBeUndefined()
     rooms[2]?.close()
     expect(socket.closedWith).toBe(closeCodes.normal)
+  })
+})
+
+describe('[N3] a socket that is kept for the next life of a page', () => {
+  async function kept() {
+    const page = await createSharingPage()
+    const release = page.pool.keep('ws://server')
+    for (const room of page.rooms) room.close()
+    return { ...page, release }
+  }
+
+  it('takes that life without a dial, and closes with it', async () => {
+    const { sockets, socket, join, advance, release } = await kept()
+    expect(socket.texts.filter((text) => text.includes('"close"'))).toHaveLength(3)
+    const next = join('a')
+    await advance(0)
+    socket.receiveText(`3${entered}`)
+    release?.()
+    expect([next.up, sockets.length, socket.closedWith]).toEqual([true, 1, undefined])
+    next.close()
+    expect(socket.closedWith).toBe(closeCodes.normal)
+  })
+
+  it('closes if no life comes', async () => {
+    const { socket, release } = await kept()
+    expect(socket.closedWith).toBeUndefined()
+    release?.()
+    expect(socket.closedWith).toBe(closeCodes.normal)
+  })
+
+  it('is replaced if it has fallen silent', async () => {
+    const { sockets, socket, join, advance } = await kept()
+    join('a')
+    for (const ms of [0, dialMs, 2 * backOffMinMs]) await advance(ms)
+    expect([socket.closedWith, sockets.length]).toEqual([closeCodes.lost, 2])
+  })
+
+  it('is not kept before the server has offered to share it', () => {
+    const { sockets, pool, join } = createPage()
+    const room = join('a')
+    pool.keep('ws://server')
+    room.close()
+    expect(sockets[0]?.closedWith).toBe(closeCodes.normal)
   })
 })

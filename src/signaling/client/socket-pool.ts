@@ -44,6 +44,11 @@ export class SocketPool {
     return stream
   }
 
+  /** A shared socket to that server stays open without a stream: until it gets the next one, or the result is called. */
+  keep(url: string): (() => void) | undefined {
+    return this.#withPlace(url)?.keep()
+  }
+
   #withPlace(url: string): PooledSocket | undefined {
     return [...this.#sockets].find((socket) => socket.url === url && socket.hasPlace)
   }
@@ -125,6 +130,7 @@ class PooledSocket {
   #nextNumber = 0
   /** A ping is overdue, so new streams need another socket. */
   #isDoubted = false
+  #isKept = false
   /** The stream whose ping is under way. That ping serves all streams. */
   #pinging: { readonly stream: Stream; readonly wantsPong: boolean } | null = null
 
@@ -148,7 +154,16 @@ class PooledSocket {
     return this.#streams.size < this.#roomsMax && this.#nextNumber + this.#streams.size < streamMax
   }
 
+  keep(): () => void {
+    this.#isKept = this.#state === 'shared'
+    return () => {
+      if (this.#isKept && this.#streams.size === 0) this.#close(closeCodes.normal)
+      this.#isKept = false
+    }
+  }
+
   add(stream: Stream): void {
+    this.#isKept = false
     stream.socket = this
     this.#streams.add(stream)
     if (this.#state === 'shared') queueMicrotask(() => stream.socket === this && stream.fire('open'))
@@ -172,7 +187,7 @@ class PooledSocket {
     this.#streams.delete(stream)
     const isDialOver = this.#state === 'asking' && stream === this.#first
     const isSilent = code === closeCodes.lost && (isDialOver || stream.isUnanswered)
-    if (isSilent || isDialOver || this.#streams.size === 0) {
+    if (isSilent || isDialOver || (this.#streams.size === 0 && !this.#isKept)) {
       const waiting = isSilent ? [] : this.#takeWaiting()
       this.#close(code)
       for (const other of waiting) this.#pool.move(other, false)

@@ -5,7 +5,7 @@
 import type { WebSocketLike } from '../../../signaling/client/platform.js'
 
 /** An unused socket is closed after this long, ms: half the time that a server waits for the first frame. */
-const keepMs = 5_000
+export const keepMs = 5_000
 
 const spare = new Map<string, WebSocket>()
 

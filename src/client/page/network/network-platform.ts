@@ -5,7 +5,7 @@ import type { RtcClasses } from '../../../network/webrtc.js'
 import type { Failure } from '../../../shared/failure.js'
 import type { WebSocketLike } from '../../../signaling/client/platform.js'
 import { SocketPool } from '../../../signaling/client/socket-pool.js'
-import { dialEarly, takeSocket } from './early-sockets.js'
+import { dialEarly, keepMs, takeSocket } from './early-sockets.js'
 import { watchLocalNetwork, withLocalNetworkHint } from './local-network.js'
 import type { Obstacle } from './unreached.js'
 
@@ -27,6 +27,8 @@ export interface NetworkPlatform {
   /** Set if the worker still loads: runs the function once the port takes channels. */
   readonly whenWorkerRuns?: (run: () => void) => void
   readonly createSocket: (url: string) => WebSocketLike
+  /** Keeps the socket to that server open for the page's next life. */
+  keepSocket?(url: string): void
   /** Calls the listener when the machine gets a network. Returns a function that ends this. */
   whenOnline(listener: () => void): () => void
   /** Adds the platform's advice to a failure of signaling. */
@@ -51,6 +53,10 @@ export const browserNetwork: NetworkPlatform = {
   withoutRelay: { cause: 'blocked', message: noRelay },
   stranded: { code: 'unsupported', message: noRelay, details: { missing: 'webrtc' } },
   createSocket: (url) => sockets.open(url),
+  keepSocket(url) {
+    const release = sockets.keep(url)
+    if (release) setTimeout(release, keepMs)
+  },
   whenOnline(listener) {
     addEventListener('online', listener)
     return () => removeEventListener('online', listener)
