@@ -230,8 +230,12 @@ test('[N1] [N2] a browser that finds no member of the room may found it anew; th
     expect((await other.set('anew', 'written')).ok).toBe(true)
     const token = await take(other, 'paragraph')
     const heard = await listen(other)
+    const dials: string[] = []
+    other.page.on('websocket', (socket) => dials.push(socket.url()))
     const back = await reopen(meadow, elder)
     await allReadyTogether([back, other])
+    // The life after the merge has the socket of the one before.
+    expect(dials).toEqual([])
     expect([await other.get('of'), await other.get('anew')]).toEqual(['elder', 'written'])
     const { resets } = await heard()
     expect(resets).toMatchObject([{ cause: 'merged', lost: { store: [{ key: 'anew', value: 'written' }] } }])
