@@ -134,7 +134,8 @@ export class IndexedDbVariables implements VariableStorage {
     const [there, { next, print, missing }] = await this.#show(transaction, summary, visitor)
     if (summary?.print !== print) write(unwrap(transaction), there, next, print)
     const read = new Map<string, StoredVersion>()
-    for (const [dot, version] of await readVersions(transaction, missing)) if (version) read.set(dot, version)
+    const versions = await readVersions(transaction, missing, there.versions.size)
+    for (const [dot, version] of versions) if (version) read.set(dot, version)
     // If the transaction fails, this storage ends, and what it remembers is not used any more.
     this.#known = { print, there: advance(there, next) }
     return { next, read }
@@ -193,12 +194,17 @@ async function readAll(transaction: Transaction, tips: ReadonlySet<string> = new
   }
 }
 
-function readVersions(
+/** A start lacks all `stored` versions, and one request for those is much quicker than one for each. */
+async function readVersions(
   transaction: Transaction,
   dots: readonly string[],
+  stored: number,
 ): Promise<(readonly [string, StoredVersion | undefined])[]> {
   const versions = transaction.objectStore('versions')
-  return Promise.all(dots.map(async (dot) => [dot, await versions.get(dot)] as const))
+  if (dots.length <= stored / 2) return Promise.all(dots.map(async (dot) => [dot, await versions.get(dot)] as const))
+  const [keys, values] = await Promise.all([versions.getAllKeys(), versions.getAll()])
+  const all = new Map(keys.map((dot, i) => [dot, values[i]]))
+  return dots.map((dot) => [dot, all.get(dot)])
 }
 
 function abort(transaction: Transaction): void {

@@ -5,7 +5,8 @@
 import type { EndedStore, MergeRecords } from '../../contract/merges.js'
 import type { Instruction } from '../../machine/command.js'
 import { encodeInstruction } from '../../machine/instruction.js'
-import { decodeMachine, encodeMachine } from '../../machine/machine.js'
+import { decodeMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
+import { originsSince } from '../../machine/store/origins.js'
 import { baseAt, tokensPerSecond } from '../../machine/token-base.js'
 import type { Lineage } from '../../storage/storage.js'
 import { savedStateOf } from '../carry/ended-store.js'
@@ -30,22 +31,24 @@ export function forkSaved(
 }
 
 /**
- * The same for any encoded machine. One that does not reach further than the log has to fit `raisedTerm`.
+ * The same for any encoded machine, which the caller may have decoded. One that does not reach further than the log has to fit `raisedTerm`.
  * `isGone`: whether that peer's session ends. `tokenFloor`: the highest token that the replaced log may have granted.
  */
 export function forkState(
   { raft, self, now, abilities, mail }: HostContext,
-  ended: Pick<EndedStore, 'lineage' | 'ties'> & { readonly data: Uint8Array },
+  ended: Pick<EndedStore, 'lineage' | 'ties'> & { readonly data: Uint8Array; readonly machine?: MachineState },
   records: MergeRecords | undefined,
   randomText: () => string,
   isGone: (peerId: string) => boolean,
   tokenFloor = 0,
 ): Lineage {
-  const machine = decodeMachine(ended.data, abilities.canApply)
+  const machine = ended.machine ?? decodeMachine(ended.data, abilities.canApply)
   const { appliedTerm, appliedIndex, clusterTime: time, sessions } = machine
   const index = Math.max(appliedIndex, raft.lastIndex + 1)
   const isRaised = index > appliedIndex
-  const data = isRaised ? encodeMachine({ ...machine, appliedIndex: index }) : ended.data
+  // `endedStoreOf` adds origins to a machine from before them.
+  const exact = machine.version < originsSince ? decodeMachine(ended.data, abilities.canApply) : machine
+  const data = isRaised ? encodeMachine({ ...exact, appliedIndex: index }) : ended.data
   const previousTerm = (isRaised && raisedTerm({ term: appliedTerm, index: appliedIndex })) || appliedTerm
   const incarnations = { [self.peerId]: self.incarnation }
   const configuration = { voters: [self.peerId], outgoing: [], learners: [], learnersNext: [], incarnations }

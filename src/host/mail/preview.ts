@@ -4,11 +4,10 @@
  */
 import type { WatchId } from '../../contract/messages.js'
 import type { PreviewValue, PreviewWatch } from '../../contract/preview.js'
-import { decodeMachine, type MachineState } from '../../machine/machine.js'
-import { decode } from '../../shared/codec.js'
+import type { MachineState } from '../../machine/machine.js'
 import { isSameBytes } from '../../shared/same-bytes.js'
 import type { HostParts } from '../parts.js'
-import type { Letter } from './mail.js'
+import { type OpenLetter, openLetter } from './mail.js'
 import { contains, descends } from './order.js'
 
 /** A draft waits this long for its fork of the letter, ms: until dead links are known to be silent, and for another worker. */
@@ -16,27 +15,25 @@ const forkWithin = 8_000
 
 /** Handles the page's watch of a letter. */
 export function watchPreview(parts: HostParts, watchId: WatchId, watch: PreviewWatch): void {
-  const { context, options, histories, pageSide } = parts
+  const { context, histories, pageSide } = parts
   const { raft, lookout, preview } = context
   if (preview?.watch.id === watch.id) return
   const isNew = !watch.isHeard
   // After the look the machine runs ahead of the views, so it would not tell what the page has shown.
   if (lookout?.hasBeenReady || (isNew && (raft.lastIndex === 0 || !lookout?.isLooking))) return
   const { shown } = pageSide.page
-  let machine: MachineState
+  let letter: OpenLetter
   try {
-    const { data, variables } = decode(watch.letter) as Letter
-    machine = decodeMachine(data, context.abilities.canApply)
-    // Variables belong to no history.
-    options.variables?.receive('', variables)
+    letter = openLetter(parts, watch.letter)
   } catch {
     // `mail.take` reports a letter that this release cannot read.
     return
   }
+  const { machine } = letter
   if (!descends(machine, shown) || descends(shown, machine)) return
   if (context.machine.appliedIndex < raft.lastIndex && !descends(machine, histories.historyActions.logged())) return
   if (isNew) context.emit({ type: 'watched', id: watchId, value: differenceOf(shown, machine) })
-  pageSide.page.show(new Preview(parts, watch, machine))
+  pageSide.page.show(new Preview(parts, watch, letter))
 }
 
 function differenceOf({ store: before }: MachineState, { store: after }: MachineState): PreviewValue {
@@ -52,35 +49,36 @@ function differenceOf({ store: before }: MachineState, { store: after }: Machine
 
 export class Preview {
   readonly watch: PreviewWatch
+  /** Opening a large letter takes long, so the mailbox takes this one. */
+  readonly letter: OpenLetter
   readonly #parts: HostParts
-  readonly #machine: MachineState
   /** The mailbox has got the letter from here, so its own rules hold. */
   #isTaken = false
   /** Until when a draft waits for its fork, ms of the monotonic clock. */
   #forksUntil: number | undefined
 
-  constructor(parts: HostParts, watch: PreviewWatch, machine: MachineState) {
+  constructor(parts: HostParts, watch: PreviewWatch, letter: OpenLetter) {
     this.watch = watch
+    this.letter = letter
     this.#parts = parts
-    this.#machine = machine
   }
 
   /** The room's time in the letter, ms. */
   get clusterTime(): number {
-    return this.#machine.clusterTime
+    return this.letter.machine.clusterTime
   }
 
   /** True while the page must not become ready. */
   get isBusy(): boolean {
     const { mail, machine, now } = this.#parts.context
-    if (contains(machine, this.#machine)) return false
+    if (contains(machine, this.letter.machine)) return false
     if (mail?.witness !== 'cut-off') return !this.#isTaken
     return now.monotonic < (this.#forksUntil ?? Number.POSITIVE_INFINITY)
   }
 
   /** That machine with the letter's store. With index 0, a watch from the revision of `entries` begins with a resync. */
   over(own: MachineState): MachineState {
-    return { ...own, store: this.#machine.store, appliedIndex: 0 }
+    return { ...own, store: this.letter.machine.store, appliedIndex: 0 }
   }
 
   /** Called in each turn. A room that would begin without the letter takes it, and a draft goes on from it. */

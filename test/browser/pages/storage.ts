@@ -60,7 +60,7 @@ const storagePage = {
     const { getAll } = IDBObjectStore.prototype
     let reads = 0
     IDBObjectStore.prototype.getAll = function (...args) {
-      reads += 1
+      if (this.name === 'clock') reads += 1
       return getAll.apply(this, args)
     }
     const tabs = [await Tab.open(disk), await Tab.open(disk)].map((tab, i) => ({ tab, writer: new Writer(`tab ${i}`) }))
