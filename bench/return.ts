@@ -33,8 +33,8 @@ interface Setup {
   readonly bytes: number
   /** The app's address for the colleague, and over the line. */
   readonly urls: readonly [near: string, far: string]
-  /** The colleague stays. */
-  readonly hasFriend?: boolean
+  /** The colleague stays. `same`: he has left after her. `forked`: before her, so her history ends for his (N3). */
+  readonly friend?: 'same' | 'forked'
   /** The label of the setup that this one is compared with. */
   readonly beside?: string
 }
@@ -64,7 +64,15 @@ export async function benchReturn(folder: string, { rounds, cases }: BenchArgume
       const beside = `Hocuspocus, ${size}`
       const setups: Setup[] = [
         { label: beside, kind: 'store', bytes, urls: theirs },
-        { label: `store beside a friend, ${size}`, kind: 'store', bytes, urls: ours, beside, hasFriend: true },
+        { label: `store beside a friend, ${size}`, kind: 'store', bytes, urls: ours, beside, friend: 'same' },
+        {
+          label: `store beside a friend who has forked, ${size}`,
+          kind: 'store',
+          bytes,
+          urls: ours,
+          beside,
+          friend: 'forked',
+        },
         ...kinds.map((kind) => ({ label: `${kind}, ${size}`, kind, bytes, urls: ours, beside })),
       ]
       for (const setup of setups) series.push({ ...setup, link: await found(stage, setup), arrivals: [] })
@@ -133,32 +141,38 @@ async function setStage(folder: string, data: () => string, closers: Closers) {
 }
 
 /** She makes the room, and leaves it. Resolves with the part of its link behind the app's address. */
-async function found({ returner }: Stage, { kind, bytes, urls: [, url] }: Setup): Promise<string> {
+async function found(stage: Stage, setup: Setup): Promise<string> {
+  const [{ returner }, { kind, bytes, urls, friend }] = [stage, setup]
+  const [, url] = urls
   const page = await open(returner, kind, `${url}#new`)
   await whenSaved(page)
   await page.evaluate(async (bytes) => void (await returnPage?.fill(bytes)), bytes)
   await write(page, 'first text')
   const link = page.url().slice(url.length)
   await leave(page)
+  // His first visit forks her history. From this return on, she is in his.
+  if (friend === 'same') await comeBack(stage, setup, link, 'second text')
   return link
 }
 
-/** The colleague writes the text, and she returns over a line with that round trip. */
-async function comeBack(stage: Stage, setup: Setup, link: string, text: string, roundTrip: number): Promise<Arrival> {
-  const [{ returner, colleague, line, speed }, { kind, urls, hasFriend }] = [stage, setup]
+/** The colleague writes the text, and she returns over a line with that round trip, or over loopback. */
+async function comeBack(stage: Stage, setup: Setup, link: string, text: string, roundTrip?: number): Promise<Arrival> {
+  const [{ returner, colleague, line, speed }, { kind, urls, friend }] = [stage, setup]
   const pages = [await open(colleague, kind, urls[0] + link)]
   try {
     await write(pages[0] as Page, text)
-    if (!hasFriend) await leave(pages.pop() as Page)
+    if (!friend) await leave(pages.pop() as Page)
     line.hangUp()
-    Object.assign(speed, phoneLine, { roundTrip })
+    if (roundTrip) Object.assign(speed, phoneLine, { roundTrip })
     const page = await open(returner, kind, urls[1] + link)
-    pages.unshift(page)
+    pages[friend === 'forked' ? 'push' : 'unshift'](page)
     const goals = kind === 'store' ? [text, 'decided'] : [text]
     const hasReached = (goals: string[]) => goals.every((goal) => globalThis.reached?.[goal]) && globalThis.reached
     const reached = (await (await page.waitForFunction(hasReached, goals, { polling: 100 })).jsonValue()) || {}
     Object.assign(speed, loopback)
-    await whenSaved(page)
+    await leaveInTurn(pages)
+    if (roundTrip && friend && 'merged' in reached !== (friend === 'forked'))
+      throw new Error(`her history has ${friend === 'forked' ? 'not ' : ''}ended`)
     return { text: reached[text] as number, decided: reached['decided'] }
   } finally {
     Object.assign(speed, loopback)
@@ -181,6 +195,16 @@ async function write(page: Page, text: string): Promise<void> {
 
 function whenSaved(page: Page): Promise<unknown> {
   return page.waitForFunction(() => globalThis.returnPage?.isSaved(), null, { polling: 20 })
+}
+
+/** Empties the list. Each page waits until the earlier ones have left its room, so the last one is its only voter. */
+async function leaveInTurn(pages: Page[]): Promise<void> {
+  for (let [page] = pages; page; [page] = pages) {
+    await page.waitForFunction((count) => (globalThis.returnPage?.members?.() ?? 1) === count, pages.length)
+    for (const one of pages) await whenSaved(one)
+    pages.shift()
+    await leave(page)
+  }
 }
 
 /** With `pagehide`, as when a person closes the tab. */

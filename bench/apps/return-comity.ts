@@ -52,10 +52,12 @@ const kinds: Record<Kind, () => Promise<Open>> = {
 }
 
 const [room, open] = await Promise.all([openRoom('return'), kinds[returnKind]()])
+room.addEventListener('reset', ({ detail }) => reach(detail.cause))
 const summary = observeSummary(room)
 summary.subscribe(() => {})
 globalThis.returnPage = {
   fill: (bytes) => Promise.all(paragraphs(bytes).map((text, i) => room.store.set(`more/${i}`, text))),
   isSaved: () => room.status === 'ready' && room.unsaved.current === 0 && summary.current.state === 'saved',
+  members: () => room.members.current.length,
   ...open(room),
 }

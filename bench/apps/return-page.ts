@@ -7,6 +7,8 @@ export interface ReturnPage {
   fill(bytes: number): unknown
   write(text: string): unknown
   isSaved(): boolean
+  /** How many members the room has. */
+  members?(): number
 }
 
 declare global {
