@@ -22,16 +22,21 @@ const expect = patient.configure({ timeout: 60_000 })
 declare const room: Room
 declare const versions: () => Versions
 declare const text: Text
+declare const reported: readonly object[]
 declare const replace: (word: string) => Promise<void>
 
 /** `replace` deletes all keys, variables and text, and writes the word into each. An address with a query has no options. */
 const page = `
+import { ComityError } from 'comity'
 import { openRoom } from 'comity/app'
+import { MailboxError } from 'comity/mailbox'
 import { keepVersions } from 'comity/versions'
 import { ComityProvider } from 'comity/yjs'
 import { Doc } from 'yjs'
 document.body.style.font = '16px system-ui'
-const room = await openRoom('notes', { askName: true, versions: location.search ? true : { every: 1_000 } })
+const reported = []
+const onError = (error) => reported.push({ isComityError: error instanceof ComityError, isMailboxError: error instanceof MailboxError })
+const room = await openRoom('notes', { askName: true, versions: location.search ? true : { every: 1_000, onError } })
 const text = new ComityProvider(room, 'note', new Doc()).doc.getText()
 const [keys, variables] = [room.store.observeAll(''), room.variables('')]
 const main = document.body.appendChild(document.createElement('main'))
@@ -46,7 +51,7 @@ async function replace(word) {
   deletions.push(...[...variables.current.keys()].map((name) => variables.get(name).delete()))
   await Promise.all([...deletions, room.store.set(word, 1), variables.get(word).set(1)])
 }
-Object.assign(window, { room, text, replace, versions: () => keepVersions(room, { every: 1_000 }) })
+Object.assign(window, { room, text, replace, reported, versions: () => keepVersions(room, { every: 1_000 }) })
 `
 const [good, junk] = ['Pack the tent', 'asdf']
 
@@ -144,6 +149,21 @@ it('a new device restores what no person has saved by hand, and undoes that', as
   await press(ben, 'Undo')
   await expect(ben.getByRole('alert')).toHaveText('The restore is undone.')
   await has(ben, junk)
+})
+
+it('`onError` gets errors of the classes that the app imports', async () => {
+  const ann = await visit(url, 'Ann')
+  await ann.evaluate((word) => replace(word), good)
+  await expect.poll(() => ann.evaluate(isFiled, good)).toBe(true)
+  // The code of versions itself makes this error: its request for the server's time is the only one with a text.
+  await ann.addInitScript(() => {
+    const send = fetch
+    window.fetch = (url, init) => (typeof init?.body === 'string' ? Promise.reject(new Error('cut')) : send(url, init))
+  })
+  await ann.reload()
+  await ann.locator('main').waitFor()
+  await ann.waitForFunction(() => reported.length > 0)
+  expect(await ann.evaluate(() => reported[0])).toEqual({ isComityError: true, isMailboxError: true })
 })
 
 it('she empties the text and reloads at once, and then closes offline: a version has her last work', async () => {
