@@ -19,6 +19,8 @@ export function writeCopies(dist: string): void {
   // The network chunk has these too.
   copy(dist, ['network/signal-seal.js'], ['network/limits.js'])
   copy(dist, ['mailbox/sending/company.js', 'mailbox/copies/seal.js'], ['shared/shape.js'], 'mailbox')
+  const witness = ['mailbox/witness/witness.js', 'mailbox/witness/line-test.js']
+  copy(dist, witness, ['signaling/client/dial-times.js', 'signaling/transport/direct.js'], 'mailbox')
   copy(dist, ['network/mesh-signal.js'], ['shared/hex.js'], 'network')
   copy(dist, transport, [
     'shared/hex.js',

@@ -2,8 +2,9 @@
  * The format of a copy (X1): a byte for its version, a nonce, and its content as deflated CBOR under AES-256-GCM.
  * The browser does the heavy steps itself, off the page's thread or in slices.
  */
-import { bytesToHex, concatBytes } from '@noble/hashes/utils.js'
+import { concatBytes } from '@noble/hashes/utils.js'
 import { decode, encode } from '../../shared/codec.js'
+import { hexOf } from '../../shared/hex.js'
 import {
   fitting,
   integer,
@@ -116,12 +117,12 @@ export async function keysOf(room: string, linkKey: Uint8Array = new Uint8Array(
   const base = await subtle.importKey('raw', linkKey.slice(), 'HKDF', false, ['deriveBits'])
   const bits = new Uint8Array(await subtle.deriveBits({ name: 'HKDF', hash: 'SHA-256', salt, info }, base, 48 * 8))
   const key = await subtle.importKey('raw', bits.slice(16), 'AES-GCM', false, ['encrypt', 'decrypt'])
-  return { box: bytesToHex(bits.slice(0, 16)), key }
+  return { box: hexOf(bits.slice(0, 16)), key }
 }
 
 /** The id of a sealed copy. */
 export async function idOf(bytes: Uint8Array): Promise<string> {
-  return bytesToHex(new Uint8Array(await crypto.subtle.digest('SHA-256', bytes as BufferSource)))
+  return hexOf(new Uint8Array(await crypto.subtle.digest('SHA-256', bytes as BufferSource)))
 }
 
 /** Null if the content has more than `contentBytesMax`, since no page would open it. Rejects as `compression` does. */
