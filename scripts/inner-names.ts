@@ -16,12 +16,17 @@ export function innerNames(scripts: readonly string[], outer: ReadonlySet<string
   for (const script of scripts) {
     const program = parse('worker.js', script)
     const tables = tablesOf(program)
+    const functions = functionsOf(program)
+    const hasFunction = (object: Node): boolean =>
+      membersOf(object).some(
+        (member) => isFunction(member) || (isNode(member.value) && functions.has(member.value.name)),
+      )
     walk(program, (node, parent) => {
       for (const text of textsOf(node)) kept.add(text)
       if (node.type === 'ClassBody') for (const name of namesOf(node)) defined.add(name)
       if (node.type !== 'ObjectExpression') return true
       const isTable = tables.has(node) || (isNode(parent?.id) && tables.has(parent.id.name))
-      for (const name of namesOf(node)) (isTable || !membersOf(node).some(isFunction) ? kept : defined).add(name)
+      for (const name of namesOf(node)) (isTable || !hasFunction(node) ? kept : defined).add(name)
       return true
     })
   }
@@ -103,6 +108,13 @@ function tablesOf(program: Node): Set<unknown> {
     return true
   })
   return tables
+}
+
+/** The names of a script's own functions and classes. esbuild gives no inner variable one of these. */
+function functionsOf(program: Node): Set<unknown> {
+  const declared = membersOf(program).flatMap((node) => (node.declarations as Node[] | undefined) ?? [node])
+  const functions = declared.filter((node) => /Function|Class/.test((isNode(node.init) ? node.init : node).type))
+  return new Set(functions.map(({ id }) => (id as Node).name))
 }
 
 function membersOf(node: Node): Node[] {

@@ -15,14 +15,14 @@ const source = normalizePath(join(root, 'src/network/simple-peer.ts'))
 
 /** The exports of each replaced package, as an expression in which `own` is `simple-peer-stand-ins.ts`. */
 const standIns: Readonly<Record<string, string>> = {
-  buffer: 'own',
+  buffer: '{ Buffer: own.Buffer }',
   debug: 'own.debug',
   'err-code': 'own.withCode',
   // `webrtc.ts` always passes its own classes.
   'get-browser-rtc': '() => null',
   'queue-microtask': 'own.later',
   randombytes: 'own.randomBytes',
-  'readable-stream': 'own',
+  'readable-stream': '{ Duplex: own.Duplex }',
 }
 
 /**
@@ -48,18 +48,22 @@ function withoutUnused(code: string): string {
   return bodies.reduceRight((text, { start, end }) => `${text.slice(0, start)}() {}${text.slice(end)}`, code)
 }
 
+/** Makes simple-peer an ES module that imports the stand-ins, so that the bundle needs no loader for CommonJS. */
+function asModule(code: string): string {
+  const body = code
+    .replace(/require\('(.+?)'\)/g, (call, name: string) => standIns[name] ?? call)
+    .replace('module.exports =', 'export default')
+    // The stand-in for `debug` logs nothing, so an app's minifier may drop these calls and their texts.
+    .replaceAll('this._debug(', '/* @__PURE__ */ this._debug(')
+  return `import * as own from './simple-peer-stand-ins.ts'\n${body}`
+}
+
 const withStandIns: BundlePlugin = {
   name: 'stand-ins',
-  setup({ onLoad, onResolve }) {
-    const filter = new RegExp(`^(${Object.keys(standIns).join('|')})$`)
-    onResolve({ filter }, ({ path }) => ({ path, namespace: 'stand-in' }))
-    onLoad({ filter, namespace: 'stand-in' }, ({ path }) => ({
-      contents: `import * as own from './simple-peer-stand-ins.ts'\nmodule.exports = ${standIns[path]}`,
-      resolveDir: join(root, 'src/network'),
-    }))
-    // The stand-in for `debug` logs nothing, so an app's minifier may drop these calls and their texts.
+  setup({ onLoad }) {
     onLoad({ filter: /simple-peer[\\/]index\.js$/ }, ({ path }) => ({
-      contents: withoutUnused(readFileSync(path, 'utf8')).replaceAll('this._debug(', '/* @__PURE__ */ this._debug('),
+      contents: asModule(withoutUnused(readFileSync(path, 'utf8'))),
+      resolveDir: join(root, 'src/network'),
     }))
   },
 }

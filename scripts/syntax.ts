@@ -13,6 +13,7 @@ export interface Node {
   readonly body?: unknown
   readonly callee?: unknown
   readonly computed?: unknown
+  readonly declarations?: unknown
   readonly exportKind?: unknown
   readonly expression?: unknown
   readonly expressions?: unknown

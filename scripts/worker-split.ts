@@ -28,7 +28,6 @@ export async function splitWorker(options: BuildOptions): Promise<{ first: Scrip
     chunkNames: 'shared',
     splitting: true,
     format: 'esm',
-    minifySyntax: true,
     plugins: [...(options.plugins ?? []), byLayers],
     write: false,
     metafile: true,
@@ -39,6 +38,7 @@ export async function splitWorker(options: BuildOptions): Promise<{ first: Scrip
   const { metafile, outputFiles } = await build({
     ...inChunks,
     sourcemap: options.sourcemap ? 'inline' : false,
+    minifySyntax: true,
     mangleProps: new RegExp(`^(${inner.join('|').replaceAll('$', '\\$')})$`),
   })
   const chunks = new Map(outputFiles.map(({ path, text }) => [basename(path), text]))
@@ -59,12 +59,19 @@ export async function splitWorker(options: BuildOptions): Promise<{ first: Scrip
 
 /** What each entry imports before its own imports. */
 const importedFirst: Readonly<Record<string, readonly string[]>> = {
-  'worker.ts': ['machine/machine.ts', 'raft/raft.ts', 'host/host.ts', 'tabs/tab-peer.ts'],
-  // So the shared chunk is the whole first script, and no module is taken from its neighbours.
-  'worker-late.ts': ['bridge/worker.ts'],
+  'worker.ts': ['machine/machine.ts', 'raft/raft.ts', 'host/wire/peers.ts', 'host/host.ts', 'tabs/tab-peer.ts'],
+  // With the first entry here, the shared chunk is the whole first script, and no module is taken from its neighbours.
+  'worker-late.ts': [
+    'bridge/worker.ts',
+    'network/peer-relay-code.ts',
+    'host/channels/channels.ts',
+    'host/presence/presence.ts',
+    'replica/replica.ts',
+    'host/variables/variables.ts',
+  ],
 }
 
-/** Keeps the modules of a layer together, since gzip finds repeats only nearby. That saves 1.5 KB. */
+/** Keeps the modules of a layer together, since gzip finds repeats only nearby. That saves about 2 KB. */
 const byLayers: Plugin = {
   name: 'by-layers',
   setup({ onLoad, onResolve }) {

@@ -14,6 +14,7 @@ function isInner(script: string, types = '', file = 'src/host/types.ts'): boolea
 it.each([
   ['a call', 'seat.hold()'],
   ['an object with a function', 'start({ hold: 1, onEnd() {} })'],
+  ['an object with a declared function', 'function onEnd() {} start({ hold: 1, onEnd })'],
   ['an interface with a function', '', 'interface Seat { hold: number; end(): void }'],
 ])('the worker may shorten a name that is also in %s', (_where, script, types?: string) => {
   expect(isInner(script, types)).toBe(true)
