@@ -47,13 +47,16 @@ it('a store app with a secret, signaling and a mailbox is within its budget', as
   expect(bytes).toBeLessThanOrEqual(budgets.storeApp)
 })
 
-it('what `comity/app` adds to that app is within its budget', async () => {
+it('an app on `openRoom` is below 350 KB, and what `comity/app` adds is within its budget', async () => {
   const app = `
 import { openRoom } from ${builtModule('app/index.js')}
 const room = await openRoom('room', { askName: true })
 await room.store.set('key', 'value')
 `
-  const bytes = weigh(loaded(await chunksOf(app), neverLoaded)) - (await storeAppBytes())
+  const total = weigh(loaded(await chunksOf(app), neverLoaded))
+  console.log(`an app on openRoom: ${total} of ${budgets.openRoom} bytes gzipped`)
+  expect.soft(total).toBeLessThan(budgets.openRoom)
+  const bytes = total - (await storeAppBytes())
   console.log(`comity/app: ${bytes} of ${budgets.app} bytes gzipped`)
   expect(bytes).toBeLessThanOrEqual(budgets.app)
 })
