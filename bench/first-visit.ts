@@ -1,10 +1,10 @@
-/** An invited person with an empty cache and a slow phone waits for a room's first text. Her inviter is away. */
+/** An invited person with an empty cache and a slow phone waits for a room's first text. */
 import { once } from 'node:events'
 import { mkdtempSync, readdirSync, statSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { type Browser, chromium } from '@playwright/test'
+import { type Browser, type BrowserContext, chromium, type Page } from '@playwright/test'
 import { chromiumArgs, ensureChromium } from '../scripts/chromium.js'
 import { type Certificate, keptCertificate } from '../src/command/serve/certificate.js'
 import { serveFiles } from '../src/command/serve/files.js'
@@ -14,6 +14,7 @@ import { phoneLine } from './apps.js'
 import { buildSmallApp, buildStarter } from './first-visit-apps.js'
 import { hocuspocusVersion } from './hocuspocus.js'
 import type { Part, Row } from './result.js'
+import { rerouteWebRtc } from './rtc-line.js'
 import { median } from './samples.js'
 import { hocuspocusFolder, hocuspocusSide } from './serving-sides.js'
 import { SlowLine } from './slow-line.js'
@@ -31,6 +32,8 @@ interface Setup {
   /** The folder of the build. */
   readonly dist: string
   readonly isStarter?: boolean
+  /** If true, her inviter stays. */
+  readonly hasFriend?: boolean
   /** If true, the host sends no brotli. */
   readonly isGzip?: boolean
   /** If true, the browser speaks plain HTTP/1.1, as with `comity serve --http`. */
@@ -71,10 +74,19 @@ export async function benchFirstVisit(folder: string, rounds: number): Promise<P
     const browser = await chromium.launch({ executablePath: ensureChromium().path, args })
     closers.push(() => browser.close())
     for (let round = 0; round < rounds; round++)
-      for (const { label, url, isStarter = false, arrivals } of series)
-        await invite(browser, url, isStarter)
-          .then(async (link) => arrivals.push(await visit(browser, link)))
-          .catch((error) => problems.push(`${label}: ${reasonOf(error)}`))
+      for (const { label, url, isStarter = false, hasFriend = false, arrivals } of series) {
+        const inviter = await browser.newContext({ serviceWorkers: 'block' })
+        try {
+          const page = await invite(inviter, url, isStarter)
+          const link = page.url()
+          if (!hasFriend) await page.goto('about:blank').then(() => inviter.close())
+          arrivals.push(await visit(browser, link))
+        } catch (error) {
+          problems.push(`${label}: ${reasonOf(error)}`)
+        } finally {
+          await inviter.close()
+        }
+      }
   } finally {
     for (const close of closers.reverse()) await close()
   }
@@ -112,6 +124,7 @@ async function buildSetups(data: () => string, packages: string, server: string)
   return [
     { label: 'Hocuspocus', dist: theirs, server },
     { label: 'store', dist: store, beside: ['Hocuspocus', 1.75] },
+    { label: 'store, beside a friend', dist: store, hasFriend: true, beside: ['Hocuspocus'] },
     { label: 'store, gzip', dist: store, isGzip: true, beside: ['Hocuspocus'] },
     { label: 'store, http', dist: store, isPlain: true },
     { label: 'starter', dist: await buildStarter(data()), isStarter: true },
@@ -146,32 +159,27 @@ export async function publish(
   return host.url
 }
 
-/** Makes a room with the text, and leaves it. Resolves with its link. */
-async function invite(browser: Browser, url: string, isStarter: boolean): Promise<string> {
-  const context = await browser.newContext({ serviceWorkers: 'block' })
-  try {
-    const page = await context.newPage()
-    await page.goto(`${url}#new`)
-    if (isStarter) await enterAs(page, 'Ann')
-    const whenSaved = (): Promise<unknown> =>
-      isStarter
-        ? statusOf(page).getByText('Saved', { exact: true }).waitFor()
-        : page.waitForFunction((text) => document.title === 'saved' && document.body.innerText.includes(text), text)
-    if (isStarter) await whenSaved()
-    const sent = isStarter && page.waitForResponse(/comity-mailbox/)
-    await Promise.all([sent, page.getByLabel('Note', { exact: true }).fill(text)])
-    await whenSaved()
-    const link = page.url()
-    await page.goto('about:blank')
-    return link
-  } finally {
-    await context.close()
-  }
+/** Makes a room with the text, and resolves with its page. */
+async function invite(context: BrowserContext, url: string, isStarter: boolean): Promise<Page> {
+  await rerouteWebRtc(context)
+  const page = await context.newPage()
+  await page.goto(`${url}#new`)
+  if (isStarter) await enterAs(page, 'Ann')
+  const whenSaved = (): Promise<unknown> =>
+    isStarter
+      ? statusOf(page).getByText('Saved', { exact: true }).waitFor()
+      : page.waitForFunction((text) => document.title === 'saved' && document.body.innerText.includes(text), text)
+  if (isStarter) await whenSaved()
+  const sent = isStarter && page.waitForResponse(/comity-mailbox/)
+  await Promise.all([sent, page.getByLabel('Note', { exact: true }).fill(text)])
+  await whenSaved()
+  return page
 }
 
 async function visit(browser: Browser, link: string): Promise<Arrival> {
   const [context, line] = [await browser.newContext(), new SlowLine({ ...phoneLine, hasHandshake: true })]
   try {
+    await rerouteWebRtc(context, line)
     const page = await context.newPage()
     const arrived = new Promise<Arrival>((resolve, reject) => {
       page.on('console', (message) => message.text().startsWith('{"started"') && resolve(JSON.parse(message.text())))

@@ -25,6 +25,7 @@ const sizes = [
 const kinds: readonly Kind[] = ['store', 'bind', 'document', 'variables', 'game']
 /** Round trips are counted on a line with this one, ms. All work of a small room's page fits into it. */
 const longTrip = 500
+const isCounted = (bytes: number): boolean => bytes === sizes[0].bytes
 const loopback = { bitsPerSecond: 1e9, roundTrip: 0 }
 
 interface Setup {
@@ -53,7 +54,7 @@ interface Stage {
   readonly speed: { bitsPerSecond: number; roundTrip: number }
 }
 
-/** Each setup has a third of `rounds` timed returns, after one that counts round trips. The setups take turns. */
+/** Each setup has a third of `rounds` timed returns, in a small room after one that counts round trips. The setups take turns. */
 export async function benchReturn(folder: string, { rounds, cases }: BenchArguments): Promise<Part> {
   const data = (): string => mkdtempSync(join(folder, 'return-'))
   const [closers, problems]: [Closers, string[]] = [[], []]
@@ -78,7 +79,7 @@ export async function benchReturn(folder: string, { rounds, cases }: BenchArgume
       for (const setup of setups) series.push({ ...setup, link: await found(stage, setup), arrivals: [] })
     }
     for (let round = 0; round <= rounds / 3; round++)
-      for (const one of series)
+      for (const one of series.filter(({ bytes }) => round > 0 || isCounted(bytes)))
         await comeBack(stage, one, one.link, `text ${round}`, round === 0 ? longTrip : phoneLine.roundTrip).then(
           (arrival) => (round === 0 ? Object.assign(one, { counted: arrival }) : one.arrivals.push(arrival)),
           (error) => problems.push(`${one.label}: ${reasonOf(error)}`),
@@ -90,7 +91,7 @@ export async function benchReturn(folder: string, { rounds, cases }: BenchArgume
     series.find((one) => one.label === label)?.arrivals.flatMap((arrival) => arrival[goal] ?? []) ?? []
   const goals = series.flatMap((one) => [
     { ...one, goal: 'text' as const, id: one.label },
-    ...(one.counted?.decided ? [{ ...one, goal: 'decided' as const, id: `${one.label}: lock or write` }] : []),
+    ...(one.kind === 'store' ? [{ ...one, goal: 'decided' as const, id: `${one.label}: lock or write` }] : []),
   ])
   const rows = goals.map(
     ({ id, label, goal, beside }): Row => ({
@@ -101,10 +102,9 @@ export async function benchReturn(folder: string, { rounds, cases }: BenchArgume
       ...(beside && goal === 'text' && { aim: { timesLimit: 0.75 } }),
     }),
   )
-  const trips = goals.map(({ id, goal, counted }) => [
-    id,
-    String(Math.floor((counted?.[goal] ?? Number.NaN) / longTrip)),
-  ])
+  const trips = goals
+    .filter(({ bytes }) => isCounted(bytes))
+    .map(({ id, goal, counted }) => [id, String(Math.floor((counted?.[goal] ?? Number.NaN) / longTrip))])
   return {
     id: 'return',
     title: 'A return until the newest text: 1.6 Mbit/s, 150 ms',
