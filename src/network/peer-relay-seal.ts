@@ -11,9 +11,10 @@
  * All of it is synchronous and deterministic, which WebCrypto is not.
  */
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js'
+import { hkdf } from '@noble/hashes/hkdf.js'
+import { sha256 } from '@noble/hashes/sha2.js'
 import type { Incarnation } from '../raft/entry.js'
 import { writeBytes, writeCount, writeText, written } from '../shared/bytes.js'
-import { hkdf } from './hkdf.js'
 import type { SealedLane } from './link.js'
 import { x25519 } from './x25519.js'
 
@@ -72,7 +73,7 @@ export class RelayIdentity {
   }
 
   #derive(purpose: string): Uint8Array {
-    return hkdf(this.#secret, null, new TextEncoder().encode(`comity peer-relay ${purpose}`), keyBytes)
+    return hkdf(sha256, this.#secret, undefined, new TextEncoder().encode(`comity peer-relay ${purpose}`), keyBytes)
   }
 }
 
@@ -96,7 +97,7 @@ export class Seal {
         writeBytes(writer, nonce)
       }
     })
-    const bytes = hkdf(shared, linkKey, info, 2 * keyBytes + tagBytes)
+    const bytes = hkdf(sha256, shared, linkKey ?? undefined, info, 2 * keyBytes + tagBytes)
     const ofFirst = bytes.slice(0, keyBytes)
     const ofSecond = bytes.slice(keyBytes, 2 * keyBytes)
     this.#mine = isFirst ? ofFirst : ofSecond

@@ -819,8 +819,8 @@ const secrets: readonly RoomMutant[] = [
   {
     name: 'the link key is left out of the keys of a carried link',
     file: 'network/peer-relay-seal.ts',
-    find: 'shared, linkKey, info',
-    replace: 'shared, null, info',
+    find: 'shared, linkKey ?? undefined, info',
+    replace: 'shared, linkKey?.slice(0, 0), info',
     cites: ['K8'],
     tests: { files: ['src/network/peer-relay.test.ts'], title: '[K8]' },
   },
