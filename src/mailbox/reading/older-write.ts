@@ -1,8 +1,9 @@
 /** A write that was made on a value which the box's copy has replaced. A draft lists it as a conflict, as a merge would (R2). */
 import type { RoomConnection } from '../../client/page/connection/connection.js'
 import { isSameRecord } from '../../client/unchanged.js'
-import type { Command } from '../../machine/command.js'
-import type { TransactionResult } from '../../machine/outcome.js'
+import type { Call } from '../../contract/messages.js'
+
+type Command = Extract<Call, { type: 'write' }>['command']
 
 /** An update runs again on the copy's value. It counts only if that has made no difference to its result. */
 export function isOlderWrite({ predictions }: RoomConnection, command: Command): boolean {
@@ -14,7 +15,7 @@ export function isOlderWrite({ predictions }: RoomConnection, command: Command):
 /** Its call resolves, like that of any write which a draft takes and a merge lists. The result answers each kind of write. */
 export async function answerOfListed(connection: RoomConnection, command: Command): Promise<unknown> {
   const parts = command.type === 'store.transact' ? command.success : [command as { type: string; key: string }]
-  const results: TransactionResult[] = []
+  const results: object[] = []
   let [revision, existed] = [0, false]
   for (const { type, key } of parts) {
     const found = await connection.call({ type: 'store.entries', prefix: key, consistency: 'local' })
