@@ -3,7 +3,7 @@ import { runDay } from './day.js'
 import { Judge, storedWithin, type Witness } from './judge.js'
 import type { Hold } from './leases.js'
 import type { Saving } from './saving.js'
-import type { Kind, Screen, Work } from './work.js'
+import { type Kind, type Screen, type Work, wordOf } from './work.js'
 
 /** A judge that is given forged screens. */
 function court() {
@@ -306,6 +306,26 @@ describe('[X10] the judge of a tab that ends', () => {
       'local',
       what === 'shows' ? storeOf(work) : { ...storeOf(), ...(what === 'lists' && listOf(work)) },
     )
+    expect(rules()).toEqual(expected)
+  })
+
+  it.each([
+    ['carries it', []],
+    ['drops it', ['lost-with-tab']],
+    ['says saved', ['missing']],
+  ])('lets an edit wait for the lock of its ended page, and judges a next page that then %s', (what, expected) => {
+    const { judge, open, show, rules, wait, ann } = court()
+    const work: Work = { id: 'Ann0', kind: 'edit', browser: 'Ann', begunAt: 1, key: 'minutes' }
+    const value = wordOf(work.id)
+    const pending: Screen = { ...storeOf(), unmerged: [{ kind: 'key', key: work.key, value, reason: 'pending' }] }
+    judge.works.push(work)
+    judge.typed(ann, work)
+    judge.ended(ann, wait(1_000) - storedWithin)
+    const next = open('Ann')
+    show(next, 'local', pending)
+    expect(rules()).toEqual([])
+    if (what === 'says saved') show(next, 'saved', pending)
+    else show(next, 'local', what === 'drops it' ? storeOf() : { store: new Map([[work.key, { value }]]) })
     expect(rules()).toEqual(expected)
   })
 })

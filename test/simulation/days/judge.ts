@@ -8,6 +8,7 @@ import {
   describe,
   isOnList,
   isOnScreen,
+  isPending,
   isReplaceable,
   isWin,
   replaceableValue,
@@ -215,7 +216,7 @@ export class Judge {
     this.#readList(page, screen)
     if (saving === 'saved' || saving === 'local') this.#confirm(page, saving, screen, 'says "Saved" for')
     for (const work of this.works) {
-      const rule = isReady && this.#lacks(work, screen) ? this.#whyDue(page, work, saving) : null
+      const rule = isReady && this.#lacks(work, screen) ? this.#whyDue(page, work, saving, screen) : null
       if (isOnScreen(work, screen) && isReady && work.doneAt !== undefined) page.seen.add(work)
       if (rule) this.#miss(page, work, work.hasRejected ? 'lost-rejected' : rule)
       else page.lacks.delete(work)
@@ -276,7 +277,7 @@ export class Judge {
   }
 
   /** The rule by which this page has to show the work, or null. */
-  #whyDue(page: Witness, work: Work, saving: Saving): Rule | null {
+  #whyDue(page: Witness, work: Work, saving: Saving, screen: Screen): Rule | null {
     const { savedAt = Number.POSITIVE_INFINITY, localAt = Number.POSITIVE_INFINITY } = work
     if (work.savedAt !== undefined && page.seen.has(work)) return 'undone'
     if (saving === 'saved' && savedAt < page.dueFrom) return savedAt < page.openedAt ? 'missing' : 'stale'
@@ -284,7 +285,9 @@ export class Judge {
     const isKept = !isWin(work) && work.browser === page.browser && localAt < page.openedAt
     // A merge lists only the last value that a browser has given a key.
     const replaces = (one: Work): boolean => one.browser === work.browser && mayReplace(one, work)
-    const isListed = work.isListed || this.works.some((one) => one.isListed && replaces(one))
+    // A pending entry counts only while the page shows it. `never-saved` and `stuck` convict one that stays.
+    const hasEntry = (one: Work): boolean => one.isListed ?? isPending(one, screen)
+    const isListed = hasEntry(work) || this.works.some((one) => replaces(one) && hasEntry(one))
     const isUnlisted = !isListed && work.savedAt === undefined
     if (!isKept || !isUnlisted || (saving !== 'saved' && saving !== 'local')) return null
     return work.hasOutlastedTab ? 'lost-with-tab' : 'lost-local'

@@ -107,6 +107,12 @@ export function isOnList({ id, kind, key }: Work, { unmerged = [], dropped }: Sc
   })
 }
 
+/** Whether the screen lists the work as waiting for a lock. The room takes or lists it when that lock is free. */
+export function isPending(work: Work, { unmerged = [] }: Screen): boolean {
+  const waiting = unmerged.filter(({ reason }) => reason === 'pending')
+  return isOnList(work, { unmerged: waiting.map((write) => ({ ...write, reason: 'changed' })) }, true)
+}
+
 /** What the work adds to a text. */
 export function wordOf(id: string): string {
   return `<${id}>`
