@@ -197,6 +197,84 @@ describe('[X7] saved work never loses to unsent work', () => {
   )
 })
 
+describe('[X3] a room that was founded twice', () => {
+  /** Ann founds the room offline, and has the longer history. Ben founds it later, and saves. */
+  async function foundTwice(tabs: number) {
+    const trip = await planTrip()
+    trip.network.goOffline('ann')
+    const first = await trip.enter('ann')
+    for (let i = 0; i < 10; i++) await first.set('note', i)
+    const ann = tabs > 1 ? await trip.enter('ann') : first
+    await ann.set('city', 'Faro')
+    await trip.network.advance(2_000)
+    const ben = await trip.enter('ben')
+    await ben.set('city', 'Porto')
+    await ben.saved()
+    return { ...trip, pages: new Set([first, ann]), ben }
+  }
+
+  it.each([
+    ['alone', 1],
+    ['beside him', 1],
+    ['alone', 2],
+    ['beside him', 2],
+  ])('goes on from the saved founding when the older one returns %s, after a draft in %i tabs', async (how, tabs) => {
+    const { network, enter, pages, ben } = await foundTwice(tabs)
+    for (const one of pages) await one.crash()
+    if (how === 'alone') await ben.crash()
+    network.goOnline('ann')
+    const ann = await enter('ann')
+    await network.advance(20_000)
+    expect(await ann.store()).toEqual({ city: 'Porto', note: 9 })
+    expect(ann.room.unmerged.current).toMatchObject([{ key: 'city', value: 'Faro' }])
+  })
+
+  it.each([
+    ['her only tab', 1, 0],
+    ['the first of two tabs', 2, 0],
+    ['the second of two tabs', 2, 1],
+  ])('goes on from the saved founding when %s stays open, and reconnects', async (_which, tabs, stays) => {
+    const { network, pages, ben } = await foundTwice(tabs)
+    const open = [...pages].filter((_one, i) => i === stays)
+    for (const one of pages) if (!open.includes(one)) await one.crash()
+    network.goOnline('ann')
+    await network.advance(20_000)
+    for (const one of [...open, ben]) expect(await one.store()).toEqual({ city: 'Porto', note: 9 })
+    expect(ben.room.unmerged.current).toEqual([])
+  })
+
+  it('keeps its tickets from before the mailbox if a newcomer has saved a key first', async () => {
+    const trip = await planTrip()
+    const ann = await trip.enter('ann', { mailbox: undefined })
+    for (let i = 0; i < 3; i++) await ticket(trip, ann)
+    await ann.crash()
+    trip.network.goOffline('ben')
+    await trip.visit('ben', async ({ set }) => {
+      await set('city', 'Porto')
+      trip.network.goOnline('ben')
+    })
+    const found = await trip.visit('ann', async (ann) => [await ticket(trip, ann), await ann.store()])
+    expect(found).toEqual([4, { city: 'Porto' }])
+  })
+
+  it('keeps its tickets if a newcomer has founded it beside a wiped box', async () => {
+    const storage = new TestStorage()
+    const trip = await planTrip(storage)
+    await trip.visit('ann', async (ann) => {
+      for (let i = 0; i < 10; i++) await ticket(trip, ann)
+    })
+    storage.copies = new Map()
+    trip.network.goOffline('ben')
+    const ben = await trip.enter('ben')
+    await ben.set('city', 'Porto')
+    trip.network.goOnline('ben')
+    expect(await ticket(trip, ben)).toBe(1)
+    await ben.saved()
+    await ben.crash()
+    expect(await trip.visit('ann', (ann) => ticket(trip, ann))).toBe(11)
+  })
+})
+
 describe('[X7] a box that fails', () => {
   it.each(['a member', 'a newcomer'])(
     '%s waits through 5 s of failures, hears why, and sees the saved seat',
