@@ -93,6 +93,30 @@ describe('[X13] a lone page answers when the box has its decision', () => {
     expect(his ?? Number.POSITIVE_INFINITY).toBeGreaterThan(hers ?? Number.NaN)
   })
 
+  const forks = (['leader', 'follower', 'second tab'] as const).flatMap((role) =>
+    kinds.map((kind) => [kind, role] as const),
+  )
+  it.each(forks)('the next visitor does not repeat a %s that has waited for the fork of a %s', async (kind, role) => {
+    const { enter, network, visit, done, until } = await planTrip()
+    const early = role === 'follower' ? await enter('cat') : undefined
+    const [first, cat] = [await enter('ann'), early ?? (await enter('cat'))]
+    await until(() => first.room.members.current.filter(({ role }) => role === 'voter').length === 2)
+    const ann = role === 'second tab' ? await enter('ann') : first
+    await ann.set('title', 'Porto')
+    await ann.saved()
+    network.goOffline('cat')
+    cat.page.crash()
+    let hers: number | null = null
+    void wins[kind](ann.room).then((won) => {
+      hers = won
+      network.goOffline('ann')
+    })
+    await until(() => hers)
+    await network.advance(45_000)
+    const his = await visit('ben', ({ room }) => done(wins[kind](room)))
+    expect(his ?? Number.POSITIVE_INFINITY).toBeGreaterThan(hers ?? Number.NaN)
+  })
+
   it('a second tab gets its number when the first has sent the copy', async () => {
     const { enter, network, visit, done } = await alone()
     const { room } = await enter('ann')
