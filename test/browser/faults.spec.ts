@@ -114,7 +114,7 @@ test.describe('a worker that ends under a living page', () => {
     const [b, c] = others
     if (!b || !c) throw new Error('three tabs')
     await b.acquire('paragraph', { lease: 2_000 })
-    const granted = c.acquire('paragraph', { timeout: 15_000 })
+    const granted = c.acquire('paragraph')
     await until('c waits', async () => (await pending(c)) === 1)
     // One clock for both pages: what b believed at the moment of c's grant.
     const sureUntil = b.page.evaluate(

@@ -135,7 +135,7 @@ test('[S4] a frozen holder loses its lock to the lease, and is unsure of it befo
   await holder.evaluate(`kit.acquire('paragraph', { lease: 2_000 })`)
   await holder.evaluate(watch)
   await holder.become('frozen')
-  expect(await next.evaluate(`kit.acquire('paragraph', { timeout: 15_000 }).then(({ ok }) => ok)`)).toBe(true)
+  expect(await next.evaluate(`kit.acquire('paragraph').then(({ ok }) => ok)`)).toBe(true)
   await holder.become('active')
   await until('the loss', async () => (await holder.evaluate(state)) === 'lost')
   expect(await holder.evaluate('seen')).toEqual(['freeze unsure', 'resume unsure'])

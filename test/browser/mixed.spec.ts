@@ -90,7 +90,7 @@ test('two Chromiums and a Firefox: a lock goes around, text is read by all, and 
   for (const tab of tabs) for (const i of tabs.keys()) expect(await tab.get(`text ${i}`)).toBe(`written by ${i}`)
 
   expect((await fox.acquire('paragraph')).ok).toBe(true)
-  const granted = chromium.acquire('paragraph', { timeout: 15_000 })
+  const granted = chromium.acquire('paragraph')
   await fox.close()
   // At once by its goodbye, or when its lease ends: half of Firefox's goodbyes are lost.
   expect((await granted).ok).toBe(true)
@@ -149,7 +149,7 @@ test('three tabs of one Firefox need no server: a lock goes around, and either m
   const { leader, others } = await meadow.split(tabs)
   const [next] = others
   expect((await leader.acquire('paragraph')).ok).toBe(true)
-  const granted = next?.acquire('paragraph', { timeout: 15_000 })
+  const granted = next?.acquire('paragraph')
   await leader.close()
   expect((await granted)?.ok).toBe(true)
   await meadow.split(others)
