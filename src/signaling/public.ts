@@ -75,7 +75,7 @@ export interface StunOptions {
   /** The UDP port, usually 3478; 0 takes any free port. */
   readonly port: number
   /**
-   * Default: all addresses of this machine, whatever the server's `host` is, since no proxy passes STUN on.
+   * Default: all addresses of this machine, even if the server has a `host`, since no proxy passes STUN on.
    *
    * The server answers from the address that was asked. It looks for new addresses of the machine's interfaces every 5
    * s, and also covers up to 64 others at which clients have connected directly.
