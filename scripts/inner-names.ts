@@ -2,6 +2,7 @@
  * Finds the property names that never leave the worker, so that its build may shorten them. Only plain data is stored,
  * sent or posted: the structured clone and the CBOR writer refuse a function. So a name is inner only if the worker
  * writes it nowhere but in classes and in objects with a function, and if nothing that can come from outside has it.
+ * The Raft core's own state is plain data too, but never leaves the core.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -10,9 +11,13 @@ import process from 'node:process'
 import { imports, isNode, type Node, parse, walk } from './syntax.js'
 import { root } from './tree.js'
 
+/** The files with the types of the core's state. What the core hands out has its types in other files. */
+const coreFiles = ['state.ts', 'log/log.ts', 'replication/progress.ts'].map((file) => join(root, 'src/raft', file))
+
 /** `scripts` are the worker's bundled JavaScript. `outer` has the names that have to stay for any other reason. */
 export function innerNames(scripts: readonly string[], outer: ReadonlySet<string>): string[] {
   const [defined, kept] = [new Set<string>(), new Set(outer)]
+  const ofCore = new Set(coreFiles.flatMap((file) => dataNames(file, parse(file, readFileSync(file, 'utf8')))))
   for (const script of scripts) {
     const program = parse('worker.js', script)
     const tables = tablesOf(program)
@@ -26,7 +31,7 @@ export function innerNames(scripts: readonly string[], outer: ReadonlySet<string
       if (node.type === 'ClassBody') for (const name of namesOf(node)) defined.add(name)
       if (node.type !== 'ObjectExpression') return true
       const isTable = tables.has(node) || (isNode(parent?.id) && tables.has(parent.id.name))
-      for (const name of namesOf(node)) (isTable || !hasFunction(node) ? kept : defined).add(name)
+      for (const name of namesOf(node)) (!isTable && (hasFunction(node) || ofCore.has(name)) ? defined : kept).add(name)
       return true
     })
   }
@@ -56,7 +61,7 @@ export function outerNames(entries: readonly string[]): Set<string> {
   const files = new Set(entries.map((entry) => join(root, entry)))
   for (const file of files) {
     const program = parse(file, readFileSync(file, 'utf8'))
-    for (const name of dataNames(file, program)) names.add(name)
+    if (!coreFiles.includes(file)) for (const name of dataNames(file, program)) names.add(name)
     for (const { specifier } of imports(program))
       if (specifier.startsWith('.')) files.add(join(dirname(file), specifier.replace(/js$/, 'ts')))
   }

@@ -38,6 +38,11 @@ it.each<[string, string, string?, string?]>([
   expect(isInner(script, types, file)).toBe(false)
 })
 
+it("the worker shortens the names of the core's own state, but none that the core hands out", () => {
+  const state = 'const state = { heartbeatElapsed: 0, sentCommit: 0, votedFor: null, messagesAfterWrite: [] }'
+  expect(innerNames([state], outerNames(workerEntries))).toEqual(['heartbeatElapsed', 'sentCommit'])
+})
+
 it("the worker keeps the names of the platform, of comlink's calls and of stored records", () => {
   const outer = outerNames(workerEntries)
   const names = ['then', 'toJSON', 'construct', 'onmessage', 'ifAvailable', 'steal', 'claim', 'lookUp', 'votedFor']
