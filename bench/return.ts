@@ -34,7 +34,7 @@ interface Setup {
   readonly bytes: number
   /** The app's address for the colleague, and over the line. */
   readonly urls: readonly [near: string, far: string]
-  /** The colleague stays. `same`: he has left after her. `forked`: before her, so her history ends for his (N3). */
+  /** The colleague stays. `same`: he has left after her. `forked`: before her, so she goes over to his fork (X14). */
   readonly friend?: 'same' | 'forked'
   /** The label of the setup that this one is compared with. */
   readonly beside?: string
@@ -171,8 +171,8 @@ async function comeBack(stage: Stage, setup: Setup, link: string, text: string, 
     const reached = (await (await page.waitForFunction(hasReached, goals, { polling: 100 })).jsonValue()) || {}
     Object.assign(speed, loopback)
     await leaveInTurn(pages)
-    if (roundTrip && friend && 'merged' in reached !== (friend === 'forked'))
-      throw new Error(`her history has ${friend === 'forked' ? 'not ' : ''}ended`)
+    if (roundTrip && friend && 'forked' in reached !== (friend === 'forked'))
+      throw new Error(`she has ${friend === 'forked' ? 'not ' : ''}gone over to a fork`)
     return { text: reached[text] as number, decided: reached['decided'] }
   } finally {
     Object.assign(speed, loopback)

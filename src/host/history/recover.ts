@@ -69,6 +69,8 @@ export interface RecoveryActions {
   readonly merges: MergeRecords | undefined
   /** This peer's core has begun that history from a saved state. */
   forkedSaved(lineage: Lineage): void
+  /** True while the log is already that of the next history, which is not on the disk yet. */
+  isForking(): boolean
   randomText(): string
 }
 
@@ -105,7 +107,7 @@ export class Recovery {
       done(refused('the room has its quorum: there is nothing to recover'))
       return
     }
-    if (lookout?.expectsQuorum) {
+    if (lookout?.expectsQuorum || this.#actions.isForking()) {
       done(refused('this peer has just started, woken up or joined a fork, and still looks for the others'))
       return
     }
@@ -208,7 +210,7 @@ export class Recovery {
   #asked(from: PeerId, forkId: string): void {
     const { raft } = this.#context
     // A peer that hears another leader refuses, since the room still has its quorum.
-    if ((raft.hasQuorum && raft.leader !== from) || !this.#lineage()) {
+    if ((raft.hasQuorum && raft.leader !== from) || !this.#lineage() || this.#actions.isForking()) {
       this.#context.send(from, { type: 'position', forkId, position: null })
       return
     }

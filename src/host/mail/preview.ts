@@ -7,6 +7,7 @@ import type { PreviewValue, PreviewWatch } from '../../contract/preview.js'
 import type { MachineState } from '../../machine/machine.js'
 import { isSameBytes } from '../../shared/same-bytes.js'
 import type { HostParts } from '../parts.js'
+import { startFrom } from './head-start.js'
 import { type OpenLetter, openLetter } from './mail.js'
 import { contains, descends } from './order.js'
 
@@ -18,17 +19,24 @@ export function watchPreview(parts: HostParts, watchId: WatchId, watch: PreviewW
   const { context, histories, pageSide } = parts
   const { raft, lookout, preview } = context
   if (preview?.watch.id === watch.id) return
+  let opened: OpenLetter | undefined
+  const open = (): OpenLetter | undefined => {
+    try {
+      opened ??= openLetter(parts, watch.letter)
+    } catch {
+      // `mail.take` reports a letter that this release cannot read.
+    }
+    return opened
+  }
+  context.headStart = (lineage) => {
+    const letter = (raft.lastIndex > 0 || parts.options.shared) && open()
+    return Boolean(letter && startFrom(parts, letter, lineage))
+  }
   const isNew = !watch.isHeard
   // After the look the machine runs ahead of the views, so it would not tell what the page has shown.
   if (lookout?.hasBeenReady || (isNew && (raft.lastIndex === 0 || !lookout?.isLooking))) return
-  const { shown } = pageSide.page
-  let letter: OpenLetter
-  try {
-    letter = openLetter(parts, watch.letter)
-  } catch {
-    // `mail.take` reports a letter that this release cannot read.
-    return
-  }
+  const [{ shown }, letter] = [pageSide.page, open()]
+  if (!letter) return
   const { machine } = letter
   if (!descends(machine, shown) || descends(shown, machine)) return
   if (context.machine.appliedIndex < raft.lastIndex && !descends(machine, histories.historyActions.logged())) return

@@ -20,11 +20,12 @@ const [older, newer] = [
 
 /**
  * - `has left`: he came after her, and she is alone.
- * - `came later`: her history ends for his, so her page starts a second worker.
+ * - `came later`: she goes over to his fork (X14).
+ * - `came much later`: her log has grown by visits, so it ends for his, and her page starts a second worker.
  * - `stays`: he was there with her, and she catches up from his log.
  * - `sleeps`: the same, but the server only shows him, so she joins for 3 s.
  */
-const colleagues = ['has left', 'came later', 'stays', 'sleeps'] as const
+const colleagues = ['has left', 'came later', 'came much later', 'stays', 'sleeps'] as const
 type Colleague = (typeof colleagues)[number]
 
 /** Ann has left the `older` store, and Ben has saved the `newer` one. */
@@ -38,6 +39,7 @@ async function afterHisWork(colleague: Colleague) {
   await ann.saved()
   ann.page.close()
   await network.advance(3_000)
+  if (colleague === 'came much later') for (let i = 0; i < 2; i++) await trip.visit('ann', ({ store }) => store())
   const ben = early ?? (await enter('ben'))
   const then = [{ set: 'note', value: 'new' }, { set: 'added', value: 2 }, { delete: 'gone' }]
   await done(ben.room.store.transact({ then }))
@@ -168,7 +170,7 @@ describe('[R2] a view never steps back', () => {
     colleagues.flatMap((colleague) => (['offline', 'silent'] as const).map((line) => [line, ms, colleague] as const)),
   )
   const atOffer = (['offline', 'silent'] as const).map((line) => [line, 'offer', 'has left'] as const)
-  it.each([...atOffer, ...everyNth(cases, 27)])('her line is %s from %s ms, and her colleague %s', async (...given) => {
+  it.each([...atOffer, ...everyNth(cases, 33)])('her line is %s from %s ms, and her colleague %s', async (...given) => {
     const [line, ms, colleague] = given
     const { open, until, done, network, doubles } = await afterHisWork(colleague)
     const { room, saved, store } = await open('ann')
@@ -212,7 +214,7 @@ describe('[R2] a view never steps back', () => {
       colleagues.flatMap((colleague) => [50, 200, 500].map((ms) => [kind, line, ms, colleague] as const)),
     ),
   )
-  it.each(everyNth(waits, 23, 1))('%s on his key, her line is %s from %i ms, and he %s', async (...given) => {
+  it.each(everyNth(waits, 29, 1))('%s on his key, her line is %s from %i ms, and he %s', async (...given) => {
     const [kind, line, ms, colleague] = given
     const [write, note, listed] = writes[kind] as (typeof writes)[string]
     const { open, done, network, doubles } = await afterHisWork(colleague)
