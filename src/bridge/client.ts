@@ -10,8 +10,8 @@ import type { WorkerPort } from './port.js'
 
 export type { WorkerPort } from './port.js'
 
-const loadStart = /* @__PURE__ */ chunk("the worker's code", 'start', () => import('./start.js'))
-const loadSource = /* @__PURE__ */ chunk("the worker's code", 'default', () => import('./worker-source.js'))
+export const loadStart = /* @__PURE__ */ chunk("the worker's code", 'start', () => import('./start.js'))
+export const loadSource = /* @__PURE__ */ chunk("the worker's code", 'default', () => import('./worker-source.js'))
 let starter: Awaited<ReturnType<typeof loadStart>> | null = null
 
 /**

@@ -1,6 +1,7 @@
 /** People who are not online together, with the installed package, its server as a process, and profiles on disk. */
 import process from 'node:process'
 import { setTimeout as pass } from 'node:timers/promises'
+import type { Route } from '@playwright/test'
 import type { Square } from 'chess.js'
 import { afterAll, beforeAll, beforeEach, describe, it, onTestFinished } from 'vitest'
 import type { Text } from 'yjs'
@@ -102,6 +103,27 @@ describe.skipIf(process.platform === 'win32')('a room with a mailbox', { timeout
     await Promise.all([begun, page.goto(home())])
     await page.waitForFunction(() => 'room' in window && room.status === 'ready')
     expect(held).toBe(2)
+  })
+
+  it('[X2] a first visit lists the box while its worker loads, and misses no visit of that time', async () => {
+    const { ann, ben, link } = await found()
+    await leave(ann)
+    await ben.open('about:blank')
+    const { page } = ben
+    const held = new Promise<Route>((resolve) => void page.route(/\/worker-source/, resolve))
+    let lists = 0
+    page.on('response', (response) => {
+      if (response.url().includes('comity-mailbox') && response.request().postData()?.includes('list')) lists += 1
+    })
+    await page.goto(link, { waitUntil: 'commit' })
+    // The first list has begun before signaling's answer.
+    await expect.poll(() => lists).toBe(2)
+    await enter(ann, link)
+    expect(await ann.page.evaluate(() => room.counter('tickets').add(1))).toBe(1)
+    await leave(ann)
+    await (await held).continue()
+    await page.waitForFunction(() => 'room' in window)
+    expect(await page.evaluate(() => room.counter('tickets').add(1))).toBe(2)
   })
 
   it('[X2] an invitation shows all kinds of data after all have left and the server was killed', async () => {

@@ -119,6 +119,15 @@ async function write(page: Page, text: string): Promise<void> {
   await title(page).press('Enter')
 }
 
+it("a page asks for the code of its worker and its links before it has the room's keys", async () => {
+  const page = await (await newBrowser()).newPage()
+  await page.addInitScript(() => Object.assign(crypto.subtle, { importKey: () => new Promise(() => {}) }))
+  const chunks: string[] = []
+  page.on('request', (request) => chunks.push(/\/assets\/(.+)-[\w-]{8}\.js/.exec(request.url())?.[1] ?? ''))
+  await page.goto(url, { waitUntil: 'commit' })
+  await expect.poll(() => chunks).toEqual(expect.arrayContaining(['start', 'network', 'signal-seal', 'worker-source']))
+})
+
 it('`#pricing` opens her latest room, a link that was cut off says so, and offline there is no question', async () => {
   const phone = await newBrowser(['RoomAuthError'])
   const first = await visit(phone, url, 'Ann')

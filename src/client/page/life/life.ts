@@ -19,6 +19,8 @@ export interface StartedLife {
 export class PageLife {
   /** Closed when the life ends. */
   links: PageLinks | null = null
+  /** The links of a first visit, while its worker loads. They have no owner yet, so they only tell what signaling shows. */
+  early?: PageLinks
   /** What the worker has prepared for the page's last moment (M1). */
   goodbyes: readonly Goodbye[] = []
   /** Null without a disk, and until this life has an identity. */
@@ -52,7 +54,7 @@ export class PageLife {
     const room = localNameOf(joining)
     const checked = platform.siteStorage.check()
     const { signal } = this.#ended
-    const { port, links, proposal } = await platform.startWorker(joining, connection, signal)
+    const { port, links, proposal } = await platform.startWorker(joining, connection, signal, this)
     this.#port = port
     // A closed port never answers, so the start stops at the claim.
     if (signal.aborted) this.end()
