@@ -363,7 +363,9 @@ export class Tab {
     this.page.setCondition({ visible: true, phone: true, frozen: false })
     this.#sitAtTable(room)
     if (opensAll || this.#prng.chance(0.4)) this.#openGame(room)
-    for (const name of documents) if (opensAll || this.#prng.chance(0.3)) void this.#openDocument(room, name)
+    for (const name of documents)
+      if (opensAll || this.#prng.chance(0.3))
+        this.#openDocument(room, name).catch((error) => this.#rejected('document', error))
     this.#tick()
   }
 
