@@ -12,7 +12,14 @@ import { imports, isNode, type Node, parse, walk } from './syntax.js'
 import { root } from './tree.js'
 
 /** The files with the types of the core's state. What the core hands out has its types in other files. */
-const coreFiles = ['state.ts', 'log/log.ts', 'replication/progress.ts'].map((file) => join(root, 'src/raft', file))
+const coreFiles = [
+  'state',
+  'log/log',
+  'replication/progress',
+  'replication/inflight',
+  'snapshots/partial',
+  'snapshots/stream',
+].map((name) => join(root, `src/raft/${name}.ts`))
 
 /** `scripts` are the worker's bundled JavaScript. `outer` has the names that have to stay for any other reason. */
 export function innerNames(scripts: readonly string[], outer: ReadonlySet<string>): string[] {

@@ -164,6 +164,23 @@ describe('[V4] a variable', () => {
     )
   })
 
+  it.each(['online', 'offline'])('keeps what her browser has saved %s before a logout', async (line) => {
+    const { network, doubles, secret, done, until, open, inBox, ann } = await planTitle()
+    if (line === 'offline') doubles.setLine('ann', 'offline')
+    await network.advance(8_000)
+    await done(ann.title.set('saved'))
+    doubles.setLine('ann', 'up')
+    await network.advance(8_000)
+    await ann.saved()
+    await done(ann.room.leave())
+    await done(ann.page.forget('trip', { secret, ifSaved: true }))
+    const next = await open('ann')
+    await done(next.title.set('unread'))
+    await until(() => next.room.status === 'ready')
+    await network.advance(8_000)
+    expect([next.title.current, next.listed(), await inBox()]).toEqual(['saved', ['title: unread'], 'saved'])
+  })
+
   it('keeps his text if she types through her return', async () => {
     const { network, doubles, save, ann } = await planTitle()
     doubles.setLine('ann', 'silent')

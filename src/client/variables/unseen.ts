@@ -111,15 +111,18 @@ export class UnseenValues {
   #winnerOver(own: ShownVersion, shown: readonly ShownVersion[]): ShownVersion | undefined {
     const [first] = shown
     const isCopy = this.#copies.has(own.dot)
-    if ((isApart(own.at) || isCopy) && !isSameValue(own, first)) return first
-    if (isCopy || this.#together.has(own)) return undefined
     const [at, since] = [timeOf(own.at), this.saved?.unsentSince() ?? Number.POSITIVE_INFINITY]
+    // After `forget`, this browser's saved versions come from the box, and its unsent ones have not seen them.
+    const isUnsent = (one?: ShownVersion): unknown =>
+      one && this.#page.isMine(one) && timeOf(one.at) > since - markedWithin
+    const hasLost = isCopy || (isApart(own.at) && (isUnsent(own) || !isUnsent(first)))
+    if (hasLost && !isSameValue(own, first)) return first
+    if (isCopy || this.#together.has(own)) return undefined
     const [wasApart, wasAlone] = [at < this.#apart.until, at < this.#alone.until]
     if (!wasApart && !wasAlone) this.#together.add(own)
     // A lone page may have been cut off without knowing it. One that was apart may meet an offline value that is saved by now.
     const beats = (one: ShownVersion): boolean => wasApart || (wasAlone && !isApart(one.at))
-    const isUnsent = at > since - markedWithin
-    return isUnsent ? shown.find((one) => beats(one) && !this.#page.isMine(one) && !isSameValue(one, own)) : undefined
+    return isUnsent(own) ? shown.find((one) => beats(one) && !isUnsent(one) && !isSameValue(one, own)) : undefined
   }
 
   /** The list has the value on the disk before its version goes. */
