@@ -63,7 +63,7 @@ describe.each(['0.11.0', '0.12.0', '0.15.0'])('the mailbox of %s', (release) => 
     expect([keys, [...game.current].sort()]).toEqual([{ ben: 1, cat: 1 }, ['first', 'move of ben', 'move of cat']])
     const listed = room.unmerged.current.map(({ value }) => value)
     await end()
-    expect(Object.keys(trip.copies)).toHaveLength(1)
+    expect(Object.keys(trip.copies).filter((id) => id in copies)).toEqual([])
     return { city, listed }
   }
 
