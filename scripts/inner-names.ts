@@ -21,10 +21,14 @@ const coreFiles = [
   'snapshots/stream',
 ].map((name) => join(root, `src/raft/${name}.ts`))
 
+function coreNames(): Set<string> {
+  return new Set(coreFiles.flatMap((file) => dataNames(file, parse(file, readFileSync(file, 'utf8')))))
+}
+
 /** `scripts` are the worker's bundled JavaScript. `outer` has the names that have to stay for any other reason. */
 export function innerNames(scripts: readonly string[], outer: ReadonlySet<string>): string[] {
   const [defined, kept] = [new Set<string>(), new Set(outer)]
-  const ofCore = new Set(coreFiles.flatMap((file) => dataNames(file, parse(file, readFileSync(file, 'utf8')))))
+  const ofCore = coreNames()
   for (const script of scripts) {
     const program = parse('worker.js', script)
     const tables = tablesOf(program)
@@ -66,8 +70,16 @@ export function outerNames(entries: readonly string[]): Set<string> {
   // With `v.pipe` renamed, esbuild would bundle all of valibot.
   const names = platformNames().add('pipe')
   const files = new Set(entries.map((entry) => join(root, entry)))
+  const ofCore = coreNames()
   for (const file of files) {
     const program = parse(file, readFileSync(file, 'utf8'))
+    // Data outside the core may have one of its names without a declared type, as a command's schema has.
+    if (!file.startsWith(join(root, 'src/raft')))
+      walk(program, (node) => {
+        const isObject = node.type === 'ObjectExpression' || node.type === 'ObjectPattern'
+        for (const name of isObject ? namesOf(node) : []) if (ofCore.has(name)) names.add(name)
+        return true
+      })
     if (!coreFiles.includes(file)) for (const name of dataNames(file, program)) names.add(name)
     for (const { specifier } of imports(program))
       if (specifier.startsWith('.')) files.add(join(dirname(file), specifier.replace(/js$/, 'ts')))

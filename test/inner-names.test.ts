@@ -43,6 +43,10 @@ it("the worker shortens the names of the core's own state, but none that the cor
   expect(innerNames([state], outerNames(workerEntries))).toEqual(['heartbeatElapsed', 'sentCommit'])
 })
 
+it("the worker keeps a name of the core's state that a command has too", () => {
+  expect(innerNames(['const inflight = { capacity: 1 }'], outerNames(workerEntries))).toEqual([])
+})
+
 it("the worker keeps the names of the platform, of comlink's calls and of stored records", () => {
   const outer = outerNames(workerEntries)
   const names = ['then', 'toJSON', 'construct', 'onmessage', 'ifAvailable', 'steal', 'claim', 'lookUp', 'votedFor']
