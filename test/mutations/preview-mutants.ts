@@ -2,6 +2,7 @@
 import type { RoomMutant } from './room-mutants.js'
 
 const story = (title: string): RoomMutant['tests'] => ({ files: ['src/mailbox/reading/preview.test.ts'], title })
+const headStart = (title: string): RoomMutant['tests'] => ({ files: ['src/mailbox/reading/head-start.test.ts'], title })
 
 export const previewMutants: readonly RoomMutant[] = [
   {
@@ -51,5 +52,21 @@ export const previewMutants: readonly RoomMutant[] = [
     find: ' || isReturn',
     replace: '',
     cites: ['S1'],
+  },
+  {
+    file: 'host/mail/head-start.ts',
+    tests: headStart('has not sent'),
+    name: 'on a return, the copy replaces a log whose write it lacks',
+    find: 'descends(machine, own) && hasCommands(machine, own) && ',
+    replace: '',
+    cites: ['X14'],
+  },
+  {
+    file: 'host/history/history.ts',
+    tests: headStart('her slow disk'),
+    name: 'on a return, a claim ends the history that a peer is just entering',
+    find: 'if (!this.#forking && !this.#context.lookout',
+    replace: 'if (!this.#context.lookout',
+    cites: ['X14'],
   },
 ]

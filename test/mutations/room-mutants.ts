@@ -1675,8 +1675,8 @@ const founding: readonly RoomMutant[] = [
   {
     ...recovery,
     name: 'a room is recovered although a peer is in touch with its quorum',
-    find: 'if ((raft.hasQuorum && raft.leader !== from) || !this.#lineage()) {',
-    replace: 'if (!this.#lineage()) {',
+    find: 'if ((raft.hasQuorum && raft.leader !== from) || !this.#lineage()',
+    replace: 'if (!this.#lineage()',
     cites: ['N3'],
   },
   {

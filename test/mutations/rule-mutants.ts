@@ -29,7 +29,7 @@ export const ruleMutants: readonly RoomMutant[] = [
   {
     name: 'an unsent variable beats the saved one',
     file: 'client/variables/unseen.ts',
-    find: 'return isUnsent ? shown.find(',
+    find: 'return isUnsent(own) ? shown.find(',
     replace: 'return false ? shown.find(',
     cites: ['V4'],
     tests: { files: ['src/app/saved-work.test.ts'], title: 'keeps the saved value' },

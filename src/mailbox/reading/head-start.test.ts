@@ -99,6 +99,24 @@ describe('[X14] a page that returns begins from the copy', () => {
     expect(await (await enter('ann')).store()).toEqual({ ...whole, note: 'newer' })
   })
 
+  it('but carries a write that her last page has not sent', async () => {
+    const { enter, network, doubles } = await planWitnessedTrip({ latency })
+    const ann = await enter('ann')
+    await ann.set('note', 'old')
+    await ann.saved()
+    doubles.mailbox.passes = ({ call }) => call !== 'put'
+    await ann.set('hers', 1)
+    ann.page.close()
+    await network.advance(3_000)
+    doubles.mailbox.passes = () => true
+    const ben = await enter('ben')
+    // His log has to be longer than hers.
+    for (const i of steps(5, 1)) await ben.set('note', i)
+    await ben.saved()
+    const both = { note: 4, hers: 1 }
+    expect([await (await enter('ann')).store(), await ben.store()]).toEqual([both, both])
+  })
+
   it('and can then lead, and give the room to a newcomer', async () => {
     const { enter, until, network, ben, whole } = await tell('he has written')
     const ann = await enter('ann')
