@@ -30,10 +30,12 @@ it.each([
   }
   for (const name of words(10)) await play(name)
   await table.network.advance(20_000)
-  // A weak reference holds its target until the task ends.
-  await new Promise((resolve) => setTimeout(resolve))
-  collect()
-  expect(new Set(states.flatMap((state) => state.deref() ?? [])).size).toBe(1)
+  const countLeft = (): number => {
+    collect()
+    return new Set(states.flatMap((state) => state.deref() ?? [])).size
+  }
+  // A weak reference holds its target until the task ends, and V8's compiler holds what it is optimizing.
+  await expect.poll(countLeft, { timeout: 20_000 }).toBe(1)
   expect(kept).toHaveLength(isKept ? 10 : 0)
 })
 
