@@ -121,3 +121,11 @@ it('has its own link again after the person has stayed at "Leave site?", and let
     expect([location.hash, location.reload.mock.calls.length]).toEqual([`#invite=${own}`, reloads])
   }
 })
+
+it("does not throw if its timer outlasts the globals of an app's test", async () => {
+  const { followRoute, pause, location } = follow()
+  followRoute(`/#invite=${other}`)
+  vi.unstubAllGlobals()
+  await pause()
+  expect(location.reload).toHaveBeenCalledOnce()
+})

@@ -19,9 +19,10 @@ interface EntryChange extends Event {
 export class AddressFollower {
   readonly #name: string
   readonly #signal: AbortSignal
-  /** These two are kept, since the timer can outlast the globals of an app's test. */
+  /** These three are kept, since the timer can outlast the globals of an app's test. */
   readonly #location = location
   readonly #history = history
+  readonly #listen = addEventListener.bind(globalThis)
   /** The anchor at the call of `openRoom`. A router that has read it may put it back later. */
   readonly #atStart = location.hash
   /** Undefined if the link was cut off. */
@@ -141,7 +142,7 @@ export class AddressFollower {
   #reloadAt(href: string): void {
     if (this.#signal.aborted || this.#location.href !== href || href === this.#reloadedFor) return
     this.#reloadedFor = href
-    addEventListener('beforeunload', this.#unloading, { once: true })
+    this.#listen('beforeunload', this.#unloading, { once: true })
     this.#location.reload()
   }
 }
