@@ -71,6 +71,8 @@ export default defineConfig({
   plugins: [comityWorkerSource(), simplePeerInVite],
   test: {
     maxWorkers: unitWorkers,
+    // On a shared server, a module that one project leaves to Node can be left to Node in `mocking` too.
+    sharedViteServer: false,
     // The simulator makes many short-lived objects. With four times Node 20's young generation, fewer of them get copied.
     execArgv: ['--max-semi-space-size=64'],
     sequence: { sequencer: TeamFirst },

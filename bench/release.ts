@@ -38,7 +38,7 @@ export async function importRelease<Exports>(release: Release, files: readonly s
       bundle: true,
       platform: 'node',
       format: 'esm',
-      target: 'node20',
+      target: 'node26',
       packages: 'external',
       // Exists only in a build: a program in Node starts no browser worker.
       external: ['*worker-source.js'],

@@ -27,7 +27,7 @@ type Comparison = (asker: Replica, answerer: Replica) => Message[]
 function byRanges({ deltaFor, findingsOf, firstOutline, nextOutline }: Code): Comparison {
   return (asker, answerer) => {
     const messages: Message[] = []
-    for (let outline = firstOutline(asker); ; ) {
+    for (let outline = firstOutline(asker); ;) {
       messages.push({ type: 'outline', outline })
       const findings = findingsOf(answerer, outline)
       if (!findings) return [...messages, { type: 'delta', delta: deltaFor(answerer, outline) }]

@@ -12,9 +12,7 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 function needsBuild(command) {
   // A checkout runs from its sources. For a git dependency npm says `install` here, even if the project that has it says `ci`.
   if (command === 'ci') return false
-  if (command === 'publish') return true
-  // npm 10 runs this script even for `npm pack --ignore-scripts`, which asks to pack the build as it is.
-  if (command === 'pack' && process.env.npm_config_ignore_scripts !== 'true') return true
+  if (command === 'publish' || command === 'pack') return true
   return !existsSync(`${root}dist/index.js`)
 }
 

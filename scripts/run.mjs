@@ -1,4 +1,4 @@
-// Runs a TypeScript program on the Node that is there (20 cannot strip types):
+// Runs a TypeScript program whose imports end in `.js`, which Node alone does not resolve:
 //   node scripts/run.mjs <file.ts> [arguments]
 // esbuild bundles the program's own files and leaves packages to Node. It then runs in this very process, so that
 // standard streams, signals and the exit code are its own. A program that needs a second process forks this script.
@@ -42,7 +42,7 @@ try {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     packages: 'external',
     // Exists only in a build and in Vite: a program in Node starts no browser worker.
     external: ['*worker-source.js'],

@@ -2,8 +2,7 @@
  * `npm test`: the checks in stages, stopping after the first stage in which a step fails. The last line sums up what the
  * test runners reported: `N passed, N failed, N skipped`. A step that fails without a report, such as the lint, counts
  * as one failure. Above that line are the time of each stage and its ten slowest files.
- * `npm run test:more` gives `--more`: the other part of the tests (`test/parts.ts`), without types and lint. Its
- * unit stage runs on Node 24 where that can be had (`fast-node.ts`).
+ * `npm run test:more` gives `--more`: the other part of the tests (`test/parts.ts`), without types and lint.
  * `npm run test:all` gives `--all`: both parts, in which the random tests run in full, and browser tests in every combination.
  * Each takes names of stages, and then runs only those: `npm run test:more -- unit`.
  */
@@ -12,7 +11,6 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { removeTree } from '../src/command/trees.js'
 import { readOptions } from './command-line.js'
-import { chooseFastNode } from './fast-node.js'
 import { npmCommand } from './processes.js'
 import { type Program, runTogether } from './steps.js'
 import { describeStage, type FileTime, readReport } from './test-reports.js'
@@ -120,15 +118,8 @@ function stages(): Step[][] {
 }
 
 function programOf(step: Step): Program {
-  const { name, script, args = [] } = step
-  const env = isMore && step === unit ? envOfFastNode() : step.env
+  const { name, script, args = [], env } = step
   return { name, command: npmCommand(['run', '--silent', script, '--', ...args]), env: { ...choice, ...env } }
-}
-
-function envOfFastNode(): Step['env'] {
-  const { env, line } = chooseFastNode(join(root, 'node_modules/.cache/comity/node'))
-  console.log(`\n${line}`)
-  return env
 }
 
 function vitestReport(file: string): string[] {

@@ -19,16 +19,11 @@ jobs:
       matrix:
         # Together these are `.ci/run`. `main` is `npm test`, and the others are the stages of `npm run test:more`.
         stage: [main, unit, package, browser]
-        node: [20, 26]
-        # The oldest and the newest Node, each with the newest npm that runs on it.
-        include:
-          - { node: 20, npm: 11 }
-          - { node: 26, npm: 12 }
     runs-on: ubuntu-latest
     timeout-minutes: 60
     # As root on Debian, `npm test` installs Chromium, and `npm run test:more` Firefox, WebKit and Redis.
     container:
-      image: node:${{ matrix.node }}-bookworm
+      image: node:26-bookworm
       options: --init --shm-size=2g
     steps:
       - uses: actions/checkout@v5
@@ -41,13 +36,13 @@ jobs:
         run: |
           export HOME=/root
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          npm install --global npm@${{ matrix.npm }}
+          npm install --global npm@12
           npm ci
           ${{ matrix.stage == 'main' && 'npm test' || format('npm run test:more -- {0}', matrix.stage) }}
       - uses: actions/upload-artifact@v6
         if: failure()
         with:
-          name: test-results-${{ matrix.node }}-${{ matrix.stage }}
+          name: test-results-${{ matrix.stage }}
           path: test-results
           if-no-files-found: ignore
 
@@ -56,10 +51,6 @@ jobs:
       fail-fast: false
       matrix:
         os: [macos-latest, windows-latest]
-        node: [20, 26]
-        include:
-          - { os: ubuntu-latest, node: 22 }
-          - { os: ubuntu-latest, node: 24 }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
@@ -69,7 +60,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - run: npm ci
       - run: npm run types

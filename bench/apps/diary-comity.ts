@@ -42,7 +42,7 @@ globalThis.diary = {
   async lock(ms) {
     addEntry(doc)
     const samples: number[] = []
-    for (const end = performance.now() + ms; performance.now() < end; ) {
+    for (const end = performance.now() + ms; performance.now() < end;) {
       const began = performance.now()
       samples.push((await takeLock()) - began)
       await new Promise((resolve) => setTimeout(resolve, pause))

@@ -96,7 +96,7 @@ async function represent(room: Room, hierarchy: Hierarchy, leadership: Leadershi
   leadership.signal.addEventListener('abort', () => failed.abort(leadership.signal.reason), { signal })
   const finished = room.store.observe<Finished>('finished')
 
-  for (let round = 0; ; ) {
+  for (let round = 0; ;) {
     const own = await until(finished, (found) => (found && found.value.round > round ? found.value : undefined), signal)
     round = own.round
     // Also if this team has passed the round: another one may not have heard of it.

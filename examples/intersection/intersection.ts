@@ -17,7 +17,7 @@ export async function cross(
   vehicle: Vehicle,
   drive: (booking: Booking<Vehicle>) => Promise<void>,
 ): Promise<void> {
-  for (let hasCrossed = false; !hasCrossed; ) {
+  for (let hasCrossed = false; !hasCrossed;) {
     // Vehicles book in turn, so that no car takes the slot that an ambulance has cleared.
     const priority = vehicle.isAmbulance ? 1_000 : 0
     const booking = await room.locks.request('booking', { priority }, () => book(calendarOf(room), vehicle))

@@ -24,7 +24,7 @@ export interface Storages {
 /** Gives the globals an empty page at that address. `pass` lets time go by after each step of the person. */
 export function openWindow(url: string, pass: () => Promise<unknown>, storages?: Partial<Storages>) {
   const { window } = new JSDOM('', { url: 'https://app.test' })
-  const { document, MutationObserver, getComputedStyle } = window
+  const { document, CSSStyleSheet, MutationObserver, getComputedStyle } = window
   // jsdom has the element without its methods.
   Object.assign(window.HTMLDialogElement.prototype, {
     showModal(this: HTMLDialogElement): void {
@@ -48,6 +48,7 @@ export function openWindow(url: string, pass: () => Promise<unknown>, storages?:
   const kept = { localStorage: newStorage(), sessionStorage: newStorage(), ...storages }
   const globals = {
     document,
+    CSSStyleSheet,
     MutationObserver,
     getComputedStyle,
     location,

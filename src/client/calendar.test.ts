@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { Call } from '../contract/messages.js'
 import { viewOf } from '../machine/registry.js'
@@ -41,9 +41,9 @@ function store(...values: unknown[]): void {
     room.script.send(room.sessions.bob, put(`the lab/booking:${i}`, { value: encodeValue(value) }))
 }
 
-it('the full times are those at which a count of the slots reaches the capacity', () => {
+it('the full times are those at which a count of the slots reaches the capacity', async () => {
   const slots = fc.array(fc.tuple(fc.nat(9), fc.nat(4)).map(([start, more]) => slot(start, start + 1 + more)))
-  fc.assert(
+  await fc.assert(
     fc.property(slots, fc.integer({ min: 1, max: 3 }), (slots, capacity) => {
       const full = fullTimes(slots, capacity)
       expect(full.filter(({ start, end }) => end <= start)).toEqual([])

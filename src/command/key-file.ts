@@ -64,7 +64,7 @@ function readBounded(path: string): Buffer {
   const buffer = Buffer.alloc(fileBytesMax + 1)
   const file = openSync(path, 'r')
   try {
-    for (let length = 0; length <= fileBytesMax; ) {
+    for (let length = 0; length <= fileBytesMax;) {
       const count = readSync(file, buffer, length, buffer.length - length, null)
       if (count === 0) return buffer.subarray(0, length)
       length += count

@@ -10,14 +10,7 @@ import { ComityError } from '../client/errors.js'
  * - `removed`: a member has removed this guest.
  */
 export type TicketReason =
-  | 'damaged'
-  | 'secret'
-  | 'other-room'
-  | 'unknown'
-  | 'expired'
-  | 'revoked'
-  | 'used-up'
-  | 'removed'
+  'damaged' | 'secret' | 'other-room' | 'unknown' | 'expired' | 'revoked' | 'used-up' | 'removed'
 
 const ticketMessages: Readonly<Record<TicketReason, string>> = {
   damaged: 'this is not a ticket: copy the whole link, or make one with guests.invite()',
@@ -52,14 +45,7 @@ export class TicketError extends ComityError {
  * - `old-member`: the guest's member runs older rules than the game or this guest, or cannot read the game.
  */
 export type ShareReason =
-  | 'not-shared'
-  | 'view'
-  | 'too-large'
-  | 'read-only'
-  | 'not-allowed'
-  | 'rules'
-  | 'dice'
-  | 'old-member'
+  'not-shared' | 'view' | 'too-large' | 'read-only' | 'not-allowed' | 'rules' | 'dice' | 'old-member'
 
 const shareRemedies: Readonly<Record<ShareReason, string>> = {
   'not-shared': 'is not shared: check the name, and that each member which serves guests shares it',

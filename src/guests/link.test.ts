@@ -83,8 +83,8 @@ const step = fc.oneof(
 const isPrefix = (some: Uint8Array[], all: Uint8Array[]): boolean =>
   some.every((message, i) => all[i] && Buffer.compare(message, all[i]) === 0)
 
-it('[U5] messages arrive whole and in order, whenever the data channel opens and overtakes the relay', () => {
-  fc.assert(
+it('[U5] messages arrive whole and in order, whenever the data channel opens and overtakes the relay', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30, size: 'max' }), (steps) => {
       const { ends, carry, send, settle } = createPair()
       for (const step of steps) {
@@ -104,7 +104,7 @@ it('[U5] messages arrive whole and in order, whenever the data channel opens and
   )
 })
 
-it('[U3] a frame that is changed, cut, repeated or left out ends the link, and gives no wrong message', () => {
+it('[U3] a frame that is changed, cut, repeated or left out ends the link, and gives no wrong message', async () => {
   const change = fc.oneof(
     fc.nat().map((at) => (frame: Uint8Array) => [frame.map((byte, i) => byte ^ Number(i === at % frame.length))]),
     fc.nat().map((at) => (frame: Uint8Array) => [frame.subarray(0, at % frame.length)]),
@@ -113,7 +113,7 @@ it('[U3] a frame that is changed, cut, repeated or left out ends the link, and g
       () => [],
     ),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(side, fc.nat(3), change, (from, before, change) => {
       const { ends, carry, send, settle } = createPair()
       carry('guest', 'relay', 1)

@@ -29,8 +29,8 @@ describe.for([
 ])('[U1] $kind', ({ read, valid }) => {
   const written = valid.map(writeMessage)
 
-  it('is read as it was written, without fields that it does not have', () => {
-    fc.assert(
+  it('is read as it was written, without fields that it does not have', async () => {
+    await fc.assert(
       fc.property(valid, (message) => {
         expect(read(writeMessage(message))).toStrictEqual(message)
         expect(read(encodeValue({ ...message, guest: { role: 'author' } }))).toStrictEqual(message)
@@ -38,21 +38,21 @@ describe.for([
     )
   })
 
-  it('is refused if it is cut, or lacks a field', () => {
-    fc.assert(fc.property(cut(written), (bytes) => read(bytes) === undefined))
-    fc.assert(
+  it('is refused if it is cut, or lacks a field', async () => {
+    await fc.assert(fc.property(cut(written), (bytes) => read(bytes) === undefined))
+    await fc.assert(
       fc.property(valid, (message) =>
         Object.keys(message).every((key) => read(encodeValue({ ...message, [key]: undefined })) === undefined),
       ),
     )
   })
 
-  it('is refused or valid after any change, and nothing throws', () => {
+  it('is refused or valid after any change, and nothing throws', async () => {
     const withOtherField = fc.tuple(valid, fc.nat(), fc.anything({ withMap: true })).map(([message, at, value]) => {
       const keys = Object.keys(message)
       return encodeValue({ ...message, [keys[at % keys.length] ?? '']: value })
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(changed(written), withOtherField, fc.uint8Array()), (bytes) => {
         const message = read(bytes)
         if (typeof message === 'object') expect(read(writeMessage(message))).toStrictEqual(message)
@@ -67,9 +67,9 @@ describe.for([
   })
 })
 
-it('[U1] a member takes no message of a member, but for a candidate', () => {
+it('[U1] a member takes no message of a member, but for a candidate', async () => {
   const { candidate: _, ...others } = memberMessages
-  fc.assert(fc.property(anyOf({ ...others, ...answers, hello }), (one) => !readGuestMessage(writeMessage(one))))
+  await fc.assert(fc.property(anyOf({ ...others, ...answers, hello }), (one) => !readGuestMessage(writeMessage(one))))
 })
 
 it("[U13] a guest's message is read up to each limit, and fits into its link", () => {
@@ -102,16 +102,18 @@ it('[U3] an offer has one data channel and a counted list of candidates', () => 
     expect(isRead(channel + more)).toBe(false)
 })
 
-it('[U3] a hello of another version is known as such, with any other fields', () => {
+it('[U3] a hello of another version is known as such, with any other fields', async () => {
   const version = fc.nat().filter((number) => number !== guestVersion)
   const fields = fc.dictionary(fc.string(), fc.string())
-  fc.assert(fc.property(version, fields, (version, more) => readHello(encodeValue({ ...more, version })) === 'version'))
+  await fc.assert(
+    fc.property(version, fields, (version, more) => readHello(encodeValue({ ...more, version })) === 'version'),
+  )
 })
 
-it('[U5] a signal is read as it was written, and no text makes its parser throw', () => {
+it('[U5] a signal is read as it was written, and no text makes its parser throw', async () => {
   const type = fc.constantFrom('hello', 'last', 'answer', 'busy')
   const body = fc.oneof(fc.string(), fc.string({ unit: fc.constantFrom(...'aZ0_-=+/.\né\ud800') }))
-  fc.assert(
+  await fc.assert(
     fc.property(type, fc.uint8Array({ maxLength: 100 }), body, (type, bytes, body) => {
       expect(readSignal(writeSignal({ type, bytes }))).toEqual({ type, bytes })
       expect([type, undefined]).toContain(readSignal(`${type}.${body}`)?.type)

@@ -41,8 +41,8 @@ function follow(shown: Value, before: Value, after: Value): Value {
   return patched(shown, copyOf(difference(copyOf(before), copyOf(after))) as Patch)
 }
 
-it('[U7] a series of patches gives each view, and changes no earlier one', () => {
-  fc.assert(
+it('[U7] a series of patches gives each view, and changes no earlier one', async () => {
+  await fc.assert(
     fc.property(series, (views) => {
       const shown = [noted(copyOf(views[0]))]
       for (let i = 1; i < views.length; i++) shown.push(follow(shown[i - 1], views[i - 1], views[i]))
@@ -53,9 +53,9 @@ it('[U7] a series of patches gives each view, and changes no earlier one', () =>
   )
 })
 
-it('[U7] a whole view replaces any other, and an equal one keeps its object', () => {
+it('[U7] a whole view replaces any other, and an equal one keeps its object', async () => {
   const anything = fc.anything({ withBigInt: true, withDate: true, withMap: true, withSet: true, withTypedArray: true })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(series, fc.tuple(anything, anything) as fc.Arbitrary<Value[]>), ([before, after]) => {
       const shown = renewed(noted(copyOf(before)), copyOf(after))
 

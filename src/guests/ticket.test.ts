@@ -17,11 +17,11 @@ function reasonOf(text: string): unknown {
   return outcome.error instanceof TicketError ? outcome.error.reason : outcome.error
 }
 
-it('[U2] reads what it has written, in any case, with outer space, and with appended text', () => {
+it('[U2] reads what it has written, in any case, with outer space, and with appended text', async () => {
   const space = fc.string({ unit: fc.constantFrom(' ', '\t', '\r', '\n', '\u00a0'), maxLength: 3 })
   const appended = fc.tuple(fc.constantFrom(...'.,)>&?#%/ \n…'), fc.string()).map((both) => both.join(''))
   const cases = fc.array(fc.boolean(), { minLength: 90, maxLength: 90 })
-  fc.assert(
+  await fc.assert(
     fc.property(parts, cases, space, fc.oneof(space, appended), (parts, isUpper, before, after) => {
       const text = writeTicket(parts)
       const mixed = Array.from(text, (letter, i) => (isUpper[i] ? letter.toUpperCase() : letter)).join('')
@@ -33,10 +33,10 @@ it('[U2] reads what it has written, in any case, with outer space, and with appe
   )
 })
 
-it('[U2] a ticket that is cut, or has one letter changed, dropped or added, is damaged', () => {
+it('[U2] a ticket that is cut, or has one letter changed, dropped or added, is damaged', async () => {
   // A digit right after `guest` looks like the number of a later release.
   const withDigitFirst = writeTicket({ publicKey: new Uint8Array(32).fill(255), secret: new Uint8Array(16) })
-  fc.assert(
+  await fc.assert(
     fc.property(ticket, fc.constantFrom(...'abcdefghijklmnopqrstuvwxyz0123456789'), (text, letter) => {
       const wrong = [...text].flatMap((_, at) => {
         const [head, tail] = [text.slice(0, at), text.slice(at + 1)]
@@ -49,8 +49,8 @@ it('[U2] a ticket that is cut, or has one letter changed, dropped or added, is d
   )
 })
 
-it("[U2] a ticket's id is a hash, so the store does not have its secret", () => {
-  fc.assert(
+it("[U2] a ticket's id is a hash, so the store does not have its secret", async () => {
+  await fc.assert(
     fc.property(parts, ({ publicKey, secret }) => {
       const hash = createHash('sha256').update('comity guest ticket 1').update(publicKey).update(secret)
 
@@ -59,12 +59,12 @@ it("[U2] a ticket's id is a hash, so the store does not have its secret", () => 
   )
 })
 
-it('[U2] any other text gets a typed error', () => {
+it('[U2] any other text gets a typed error', async () => {
   const rest = fc.oneof(
     fc.string({ unit: fc.nat(0xffff).map((code) => String.fromCharCode(code)) }),
     fc.string({ unit: fc.constantFrom(...'abfz0127'), maxLength: 120, size: 'max' }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom('', 'guest', 'guest1', 'guest2'), rest, (head, rest) => {
       const reason = reasonOf(head + rest)
 

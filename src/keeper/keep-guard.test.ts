@@ -167,7 +167,7 @@ it('[W3] damaged messages and odd values of a member leave the keeper serving, a
   const request = { type: 'import', answerTo: 'answers', document: { name: 'text', updates: [endless] } }
   const known = [Uint8Array.of(0xff), encodeValue(endless), encodeValue(request)].map((bytes) => [null, bytes] as const)
 
-  for (const [value, bytes] of [...known, ...fc.sample(draws, isThorough ? 300 : 25)]) {
+  for (const [value, bytes] of [...known, ...(await fc.sample(draws, { numRuns: isThorough ? 300 : 25 }))]) {
     await Promise.all(channels.map((name) => sendBytes(room, name, bytes)))
     room.presence.declare({ value })
     await Promise.all([room.store.set('key', [value]), room.variable('title').set(value ?? 0, { acks: 1 })])

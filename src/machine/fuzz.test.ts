@@ -260,8 +260,8 @@ function isSame(a: Uint8Array, b: Uint8Array): boolean {
   return Buffer.compare(a, b) === 0
 }
 
-it('a well-formed instruction is decoded as it was encoded, and has the same bytes again', () => {
-  fc.assert(
+it('a well-formed instruction is decoded as it was encoded, and has the same bytes again', async () => {
+  await fc.assert(
     fc.property(instruction, (instruction) => {
       const bytes = encodeInstruction(instruction)
       const back = decodeInstruction(bytes)
@@ -272,8 +272,8 @@ it('a well-formed instruction is decoded as it was encoded, and has the same byt
   )
 })
 
-it('[S10] instructions in random order: nothing throws, time never goes back, and a peer restored at any entry agrees', () => {
-  fc.assert(
+it('[S10] instructions in random order: nothing throws, time never goes back, and a peer restored at any entry agrees', async () => {
+  await fc.assert(
     fc.property(begin, log, fc.nat(60), (begin, log, cut) => {
       const state = createMachine()
       let restored = createMachine()
@@ -297,10 +297,10 @@ it('[S10] instructions in random order: nothing throws, time never goes back, an
   )
 })
 
-it('the random logs do more than get refused', () => {
+it('the random logs do more than get refused', async () => {
   const told = new Set<string>()
   const swaps = new Set<boolean>()
-  for (const [first, rest] of fc.sample(fc.tuple(begin, log), { numRuns: 1_000, seed: 1 })) {
+  for (const [first, rest] of await fc.sample(fc.tuple(begin, log), { numRuns: 1_000, seed: 1 })) {
     const state = createMachine()
     for (const slot of [...first, ...rest]) {
       const { events, answer } = applyEntry(state, nextEntry(state, slot))

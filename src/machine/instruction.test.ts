@@ -46,9 +46,9 @@ it("[F5] the order in which an instruction's fields were set does not change its
   }
 })
 
-it('any name, key and bytes are decoded as they were encoded', () => {
+it('any name, key and bytes are decoded as they were encoded', async () => {
   const text = fc.string({ unit: fc.integer({ min: 0, max: 0xffff }).map((unit) => String.fromCharCode(unit)) })
-  fc.assert(
+  await fc.assert(
     fc.property(text, fc.uint8Array(), (text, bytes) => {
       for (const command of [lock(text, { attributes: bytes }), put(text, { value: bytes })]) {
         expect(decodeInstruction(encodeInstruction({ ...numbered, command }))).toEqual({ ...numbered, command })

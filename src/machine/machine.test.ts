@@ -45,7 +45,7 @@ describe('applyEntry', () => {
     expect(script.state).toEqual({ ...before, appliedIndex: before.appliedIndex + 4, clusterTime: 9 })
   })
 
-  it('never throws, whatever the bytes', () => {
+  it('never throws, whatever the bytes', async () => {
     const { script, sessions } = roomOf('ann', 'bob')
     const seeds = [
       encodeInstruction({ type: 'found', roomId: 'x', tokenBase: 1, settings: defaultSettings }),
@@ -60,7 +60,7 @@ describe('applyEntry', () => {
         for (const [at, byte] of flips) if (copy.length > 0) copy[at % copy.length] = byte
         return copy
       })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 64 }), damaged), (data) => {
         script.append({ type: 'command', data })
       }),

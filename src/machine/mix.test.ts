@@ -195,8 +195,8 @@ const exclusive = { mode: 'exclusive' } as const
 const thief = { ...exclusive, steal: true }
 const noClaim = { name: 'a', session: 1, request: 1, revoke: undefined }
 
-it('[S10][T1] no request waits for ever, tokens rise, and a restored state equals a replayed one', () => {
-  fc.assert(
+it('[S10][T1] no request waits for ever, tokens rise, and a restored state equals a replayed one', async () => {
+  await fc.assert(
     fc.property(steps, (steps) => {
       const play = new Play()
       for (const [one, ms] of steps) play.run(one, ms)
@@ -205,9 +205,9 @@ it('[S10][T1] no request waits for ever, tokens rise, and a restored state equal
   )
 })
 
-it.runIf(isThorough)('the random histories contain every kind of answer', () => {
+it.runIf(isThorough)('the random histories contain every kind of answer', async () => {
   const told = new Set<string>()
-  for (const sample of fc.sample(steps, { numRuns: 200, seed: 1 })) {
+  for (const sample of await fc.sample(steps, { numRuns: 200, seed: 1 })) {
     const play = new Play()
     for (const [one, ms] of sample) play.run(one, ms)
     for (const words of play.told) told.add(words)

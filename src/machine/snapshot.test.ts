@@ -272,8 +272,8 @@ const everyWord: readonly ((MachineEvent | Outcome)['type'] | `swapped ${boolean
 ]
 
 describe('snapshots', () => {
-  it('[S10] after every entry of a random log a restored state is complete, and continues like the original', () => {
-    fc.assert(
+  it('[S10] after every entry of a random log a restored state is complete, and continues like the original', async () => {
+    await fc.assert(
       fc.property(steps, (steps) => {
         const script = new Script()
         script.raise()
@@ -294,8 +294,8 @@ describe('snapshots', () => {
     )
   })
 
-  it('[S10] a follower that continues from a snapshot gives the same answers as the others', () => {
-    fc.assert(
+  it('[S10] a follower that continues from a snapshot gives the same answers as the others', async () => {
+    await fc.assert(
       fc.property(steps, fc.nat(79), (steps, cut) => {
         const { entries, state } = play(steps)
         const leader = createMachine()
@@ -310,10 +310,10 @@ describe('snapshots', () => {
     )
   })
 
-  it('[F5] equal logs give equal bytes', () => {
+  it('[F5] equal logs give equal bytes', async () => {
     const told = new Map<string, number>()
     const tell = (word: string) => told.set(word, (told.get(word) ?? 0) + 1)
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (steps) => {
         const { entries, state } = play(steps)
         const other = createMachine()
@@ -343,7 +343,7 @@ describe('snapshots', () => {
     expect(encodeMachine(script.state)).toEqual(bytes)
   })
 
-  it('bytes that are not a snapshot are refused', () => {
+  it('bytes that are not a snapshot are refused', async () => {
     const { script, sessions } = roomOf('ann', 'bob')
     script.send(sessions.ann, lock('a'))
     script.send(sessions.bob, lock('a'))
@@ -356,7 +356,7 @@ describe('snapshots', () => {
         return null
       }
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(good.length - 1), fc.nat(255), (at, byte) => {
         const damaged = good.slice()
         damaged[at] = byte

@@ -46,8 +46,8 @@ describe.each([
 ])('$name', ({ parse, messages }) => {
   const field = fc.constantFrom(...messages.flatMap((message) => Object.keys(message).map((key) => ({ message, key }))))
 
-  it('is read when it is whole, and ignored without one of its fields', () => {
-    fc.assert(
+  it('is read when it is whole, and ignored without one of its fields', async () => {
+    await fc.assert(
       fc.property(field, ({ message, key }) => {
         expect(parse(message)).toEqual(message)
         expect(parse(Object.fromEntries(Object.entries(message).filter(([name]) => name !== key)))).toBeUndefined()
@@ -55,17 +55,17 @@ describe.each([
     )
   })
 
-  it('is ignored when a field has a wrong type or size, is huge, deep or a cycle', () => {
-    fc.assert(
+  it('is ignored when a field has a wrong type or size, is huge, deep or a cycle', async () => {
+    await fc.assert(
       fc.property(field, misfit, ({ message, key }, misfit) => parse({ ...message, [key]: misfit() }) === undefined),
       { numRuns: 1_000 },
     )
   })
 
-  it('is not found in anything else', () => {
+  it('is not found in anything else', async () => {
     const names = fc.constantFrom('constructor', '__proto__', 'toString').map((type) => ({ ...address, type }))
     const anything = fc.oneof(fc.anything({ withMap: true, withBigInt: true, withNullPrototype: true }), names)
-    fc.assert(fc.property(anything, (data) => parse(data) === undefined))
-    fc.assert(fc.property(misfit, (misfit) => parse(misfit()) === undefined))
+    await fc.assert(fc.property(anything, (data) => parse(data) === undefined))
+    await fc.assert(fc.property(misfit, (misfit) => parse(misfit()) === undefined))
   })
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { abortPiece, cut, type Joined, Joiner } from './framing.js'
 import { frameBytesMax, pieceBytesMax } from './link.js'
@@ -24,7 +24,7 @@ describe('framing', () => {
     }
   })
 
-  it('joins any sequence of frames with any size of piece', () => {
+  it('joins any sequence of frames with any size of piece', async () => {
     const property = fc.property(
       fc.array(fc.uint8Array({ maxLength: 500 }), { maxLength: 10 }),
       fc.integer({ min: 7, max: 64 }),
@@ -33,10 +33,10 @@ describe('framing', () => {
         expect(frames(joinAll(pieces)).map((frame) => [...frame])).toEqual(all.map((frame) => [...frame]))
       },
     )
-    fc.assert(property, { numRuns: 200 })
+    await fc.assert(property, { numRuns: 200 })
   })
 
-  it('for any pieces: never throws, delivers at most the bytes that arrived, and accepts nothing after a refusal', () => {
+  it('for any pieces: never throws, delivers at most the bytes that arrived, and accepts nothing after a refusal', async () => {
     const piece = fc.oneof(
       fc.uint8Array({ maxLength: 40 }),
       fc
@@ -50,7 +50,7 @@ describe('framing', () => {
       const bytes = frames(joined).reduce((sum, frame) => sum + frame.byteLength, 0)
       expect(bytes).toBeLessThanOrEqual(pieces.reduce((sum, one) => sum + one.byteLength, 0))
     })
-    fc.assert(property, { numRuns: 500 })
+    await fc.assert(property, { numRuns: 500 })
   })
 
   it('refuses a missing, a repeated and a foreign piece', () => {

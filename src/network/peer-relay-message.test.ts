@@ -37,19 +37,19 @@ function describeParser<T>(
   read: (bytes: Uint8Array) => T | null,
 ): void {
   describe(name, () => {
-    it('is read as it was written', () => {
-      fc.assert(fc.property(message, (message) => void expect(read(write(message))).toEqual(message)))
+    it('is read as it was written', async () => {
+      await fc.assert(fc.property(message, (message) => void expect(read(write(message))).toEqual(message)))
     })
 
-    it('that is cut is refused', () => {
-      fc.assert(
+    it('that is cut is refused', async () => {
+      await fc.assert(
         fc.property(cut(message.map(write)), (bytes) => read(bytes) === null),
         { numRuns },
       )
     })
 
-    it('that is changed is refused, or is another valid one of its size', () => {
-      fc.assert(
+    it('that is changed is refused, or is another valid one of its size', async () => {
+      await fc.assert(
         fc.property(changed(message.map(write)), (bytes) => {
           const found = read(bytes)
           if (found === null) return

@@ -271,9 +271,9 @@ describe('peer-relay', () => {
     expect(web.end('b').log).toEqual(['up', 'control 1'])
   })
 
-  it('[F4] accepts any bytes without an error, and delivers none of them', () => {
+  it('[F4] accepts any bytes without an error, and delivers none of them', async () => {
     const web = relayed()
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 200 }),
         fc.constantFrom('control' as const, 'bulk' as const),

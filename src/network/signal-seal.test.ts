@@ -29,14 +29,14 @@ it('[K6] opens no plain, reflected or readdressed signal, and none of another ke
   expect([...opened, other.open('a', 'b', sealed)]).toEqual([null, null, null, null, null])
 })
 
-it('[K6] opens no changed or cut signal, and accepts any text', () => {
+it('[K6] opens no changed or cut signal, and accepts any text', async () => {
   const bytes = Buffer.from(seal.close('a', 'b', text), 'base64')
   for (let at = 0; at < bytes.length; at += 1) {
     const changed = bytes.map((byte, i) => (i === at ? byte ^ 1 : byte))
     for (const wrong of [changed, bytes.subarray(0, at)])
       expect(seal.open('a', 'b', Buffer.from(wrong).toString('base64'))).toBeNull()
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string({ unit: 'binary' }), fc.base64String()), (any) => seal.open('a', 'b', any) === null),
   )
 })

@@ -10,6 +10,6 @@ export const x25519: ReturnType<typeof montgomery> = montgomery({
   adjustScalarBytes: (bytes: Uint8Array) => {
     bytes[0] = (bytes[0] ?? 0) & 248
     bytes[31] = ((bytes[31] ?? 0) & 127) | 64
-    return bytes
+    return bytes as Uint8Array<ArrayBuffer>
   },
 })

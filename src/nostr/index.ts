@@ -10,7 +10,7 @@ export interface NostrOptions {
   readonly relays: readonly string[]
   /** Gets a sentence with the text of a relay that refuses something. Default: the console hears the first few. */
   readonly onRefusal?: (text: string) => void
-  /** Default: the global one. In Node 20 pass that of the package `ws`. */
+  /** Default: the global one. */
   readonly WebSocket?: new (
     url: string,
   ) => unknown

@@ -13,15 +13,7 @@ import { ComityError } from '../client/errors.js'
  * - `closed`: `close()` was called.
  */
 export type PairingReason =
-  | 'damaged'
-  | 'version'
-  | 'direction'
-  | 'mismatch'
-  | 'used'
-  | 'expired'
-  | 'no-network'
-  | 'unreachable'
-  | 'closed'
+  'damaged' | 'version' | 'direction' | 'mismatch' | 'used' | 'expired' | 'no-network' | 'unreachable' | 'closed'
 
 /** Two devices were not paired. Its `code` is `signaling`, and its message has the remedy. */
 export class PairingError extends ComityError {

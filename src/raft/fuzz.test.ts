@@ -31,8 +31,8 @@ function play(start: Start, inputs: readonly Input[]): Subject {
 }
 
 describe('one core with any well-formed input', () => {
-  it('keeps its guarantees, never throws, and answers every read once', () => {
-    fc.assert(
+  it('keeps its guarantees, never throws, and answers every read once', async () => {
+    await fc.assert(
       fc.property(start, fc.array(input, { maxLength: 60, size: 'max' }), (start, inputs) => {
         play(start, inputs)
       }),
@@ -40,10 +40,10 @@ describe('one core with any well-formed input', () => {
     )
   })
 
-  it('the runs cover every role, every message type and every answer', () => {
+  it('the runs cover every role, every message type and every answer', async () => {
     const seen = new Set<string>()
     const inputs = fc.array(input, { minLength: 30, maxLength: 60 })
-    for (const [first, rest] of fc.sample(fc.tuple(start, inputs), { numRuns: 300, seed: 1 })) {
+    for (const [first, rest] of await fc.sample(fc.tuple(start, inputs), { numRuns: 300, seed: 1 })) {
       const subject = new Subject(first)
       subject.onSeen = (what) => seen.add(what)
       for (const input of rest) subject.run(input)

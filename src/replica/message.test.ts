@@ -51,8 +51,8 @@ function tryToDecode(bytes: Uint8Array): Message | null {
 }
 
 describe('a message', () => {
-  it('is decoded as it was encoded', () => {
-    fc.assert(
+  it('is decoded as it was encoded', async () => {
+    await fc.assert(
       fc.property(message, (message) => {
         expect(decodeMessage(encodeMessage(message))).toEqual(message)
       }),
@@ -81,8 +81,8 @@ describe('a message', () => {
     expect(() => decodeMessage(Uint8Array.from(bytes))).toThrow()
   })
 
-  it('that is cut short is refused; a damaged one is refused, or is another valid message', () => {
-    fc.assert(
+  it('that is cut short is refused; a damaged one is refused, or is another valid message', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), fc.nat(255), (message, at, byte) => {
         const bytes = encodeMessage(message).slice()
         for (const length of [0, at % bytes.length, bytes.length - 1])
@@ -94,10 +94,10 @@ describe('a message', () => {
     )
   })
 
-  it('that is cut or changed, also to huge lengths, is refused with a RangeError or is not much larger than its bytes', () => {
+  it('that is cut or changed, also to huge lengths, is refused with a RangeError or is not much larger than its bytes', async () => {
     const valid = message.map(encodeMessage)
-    fc.assert(fc.property(cut(valid), (bytes) => void expect(() => decodeMessage(bytes)).toThrow(RangeError)))
-    fc.assert(
+    await fc.assert(fc.property(cut(valid), (bytes) => void expect(() => decodeMessage(bytes)).toThrow(RangeError)))
+    await fc.assert(
       // Two bytes of a dot stand for the id of its author.
       fc.property(changed(valid), (bytes) => weight(tryToDecode(bytes)) < 40 * bytes.length + 100),
       { numRuns: 500 },
@@ -117,8 +117,8 @@ describe('a message', () => {
 })
 
 describe('a delta that was damaged on its way', () => {
-  it('leaves a replica unchanged or consistent', () => {
-    fc.assert(
+  it('leaves a replica unchanged or consistent', async () => {
+    await fc.assert(
       fc.property(fc.nat(), fc.nat(255), (at, byte) => {
         const [here, there] = [emptyReplica(), emptyReplica()]
         const [ann, bob] = [new Writer('ann'), new Writer('bob')]

@@ -12,7 +12,7 @@ function sent<M extends Message>(message: M): M {
 
 /** Runs a comparison up to its answer. `meanwhile` is called while each outline travels. */
 function compare(asker: Replica, answerer: Replica, meanwhile: () => void = () => {}): Delta {
-  for (let next = firstOutline(asker); ; ) {
+  for (let next = firstOutline(asker); ;) {
     const { outline } = sent({ type: 'outline', outline: next })
     meanwhile()
     const findings = findingsOf(answerer, outline)
@@ -27,9 +27,9 @@ const step = fc.oneof(
   fc.record({ at: place, from: place }),
 )
 
-it('a delta has the effect of the whole state, whatever changes during the comparison', () => {
+it('a delta has the effect of the whole state, whatever changes during the comparison', async () => {
   const steps = fc.array(step, { maxLength: 80, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(400), steps, steps, (common, before, during) => {
       const past = emptyReplica()
       for (let i = 0; i < common; i++) new Writer(`past ${i}`).set(past, { [i % 60]: 'old' }, i)

@@ -56,8 +56,8 @@ class History {
 }
 
 describe('join', () => {
-  it('is associative, commutative and idempotent', () => {
-    fc.assert(
+  it('is associative, commutative and idempotent', async () => {
+    await fc.assert(
       fc.property(histories, (steps) => {
         const [a, b, c] = new History(steps).replicas as [Replica, Replica, Replica]
         const all = contentOf(joined(a, b, c))
@@ -68,8 +68,8 @@ describe('join', () => {
     )
   })
 
-  it('keeps every version that no update has replaced, and nothing else', () => {
-    fc.assert(
+  it('keeps every version that no update has replaced, and nothing else', async () => {
+    await fc.assert(
       fc.property(histories, (steps) => {
         const { replicas, batches } = new History(steps)
         const all = joined(...replicas)
@@ -83,9 +83,9 @@ describe('join', () => {
     )
   })
 
-  it('gives the same as applying every batch, in any possible order', () => {
-    fc.assert(
-      fc.property(histories, fc.infiniteStream(fc.nat(1_000)), (steps, picks) => {
+  it('gives the same as applying every batch, in any possible order', async () => {
+    await fc.assert(
+      fc.property(histories, fc.iterator(fc.nat(1_000), { minLength: Number.POSITIVE_INFINITY }), (steps, picks) => {
         const { replicas, batches } = new History(steps)
         const alone = emptyReplica()
         let left = [...batches]
@@ -158,8 +158,8 @@ it('[V1] a replaced value does not come back from a replica that was away for 5,
 })
 
 describe('a fingerprint', () => {
-  it('is the same for equal replicas, and for no others', () => {
-    fc.assert(
+  it('is the same for equal replicas, and for no others', async () => {
+    await fc.assert(
       fc.property(histories, (steps) => {
         const { replicas } = new History(steps)
         const contents = new Set(replicas.map((replica) => JSON.stringify(contentOf(replica))))

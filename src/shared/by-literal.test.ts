@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as v from 'valibot'
 import { expect, test } from 'vitest'
 import { byLiteral } from './by-literal.js'
@@ -28,9 +28,9 @@ const input = fc.oneof(
   fc.record({ type: fc.constant('last') }),
 )
 
-test('the schema gives the same result as the variant for any input', () => {
+test('the schema gives the same result as the variant for any input', async () => {
   const accepted = new Set<unknown>()
-  fc.assert(
+  await fc.assert(
     fc.property(input, (value) => {
       const [mine, its] = [v.safeParse(quick, value), v.safeParse(plain, value)]
       expect(mine).toEqual(its)

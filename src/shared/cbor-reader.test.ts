@@ -18,15 +18,15 @@ describe.each([
   { name: 'plain data', read: decode, valid: fc.oneof(fc.jsonValue({ maxDepth: 3 }), fc.uint8Array()).map(encode) },
   { name: 'a value', read: decodeValue, valid: values.map((value) => encodeValue(value)) },
 ])('$name', ({ read, valid }) => {
-  it('that is cut is refused with a TypeError', () => {
-    fc.assert(
+  it('that is cut is refused with a TypeError', async () => {
+    await fc.assert(
       fc.property(cut(valid), (bytes) => void expect(() => read(bytes)).toThrow(TypeError)),
       { numRuns },
     )
   })
 
-  it('that is changed is refused with a TypeError, or is no larger than its bytes', () => {
-    fc.assert(
+  it('that is changed is refused with a TypeError, or is no larger than its bytes', async () => {
+    await fc.assert(
       fc.property(changed(valid), (bytes) => {
         const outcome = outcomeOf(() => read(bytes))
         if ('error' in outcome) expect(outcome.error).toBeInstanceOf(TypeError)
@@ -36,9 +36,9 @@ describe.each([
     )
   })
 
-  it('that is nested deeply is refused at a depth that does not depend on the stack', () => {
+  it('that is nested deeply is refused at a depth that does not depend on the stack', async () => {
     const opening = fc.constantFrom([0x81], [0xa1, 0x61, 0x61], [0xa1], [0xd9, 0xa0, 0x28])
-    fc.assert(
+    await fc.assert(
       fc.property(opening, fc.integer({ min: 1_025, max: 100_000 }), (opening, depth) => {
         expect(() => read(repeated([], opening, depth))).toThrow(new TypeError('malformed CBOR: more than 1024 levels'))
       }),

@@ -86,8 +86,8 @@ describe.each([
     expectSameReading(bytes)
   }
 
-  it('anything has the released bytes', () => {
-    fc.assert(fc.property(any, expectSame), { numRuns })
+  it('anything has the released bytes', async () => {
+    await fc.assert(fc.property(any, expectSame), { numRuns })
   })
 
   it('keys have the released order, also where UTF-8 and UTF-16 disagree', () => {
@@ -121,9 +121,9 @@ describe.each([
     }
   })
 
-  it('damaged bytes are accepted or refused as released', () => {
+  it('damaged bytes are accepted or refused as released', async () => {
     const damage = fc.tuple(fc.nat(), fc.nat(2), fc.uint8Array({ maxLength: 2 }))
-    fc.assert(
+    await fc.assert(
       fc.property(values, fc.array(damage, { minLength: 4 }), (value, damages) => {
         const whole = encodeValue(value)
         for (const [at, removed, added] of damages) {

@@ -28,8 +28,8 @@ describe('encode and decode', () => {
     expect(decode(encode({ deep: [text] }))).toEqual({ deep: [text] })
   })
 
-  it('every string is decoded as it was encoded, as a value and as a key', () => {
-    fc.assert(
+  it('every string is decoded as it was encoded, as a value and as a key', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(anyText, anyText)), (pairs) => {
         const object = Object.fromEntries(pairs)
         const back = decode(encode(object)) as object
@@ -38,8 +38,8 @@ describe('encode and decode', () => {
     )
   })
 
-  it('[F5] the order of keys does not change the bytes, also for keys that UTF-8 cannot represent', () => {
-    fc.assert(
+  it('[F5] the order of keys does not change the bytes, also for keys that UTF-8 cannot represent', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(anyText), (keys) => {
         const forth = Object.fromEntries(keys.map((key) => [key, key.length]))
         const back = Object.fromEntries([...keys].reverse().map((key) => [key, key.length]))

@@ -54,13 +54,7 @@ export type FailureCode = (typeof failureCodes)[number]
  * - `no-answer`: the other page does not answer. Only `onWaiting` hears this one.
  */
 export type ConnectionReason =
-  | 'no-ice-servers'
-  | 'udp-blocked'
-  | 'turn-refused'
-  | 'turn-unreachable'
-  | 'nat'
-  | 'blocked'
-  | 'no-answer'
+  'no-ice-servers' | 'udp-blocked' | 'turn-refused' | 'turn-unreachable' | 'nat' | 'blocked' | 'no-answer'
 
 /** The failure for an exception that no code expected. The page rebuilds it as the `cause`. */
 export function internalFailure(error: unknown): Failure {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import * as Y from 'yjs'
 import { isThorough } from '../../test/thorough.js'
@@ -95,8 +95,8 @@ const runs = { numRuns: isThorough ? 1_000 : 25 }
 const steps = fc.array(step, { maxLength: 40, size: 'max' })
 
 describe('[X8] joinUpdates', () => {
-  it('gives the document that Yjs gives, in any order, and without deleted content', () => {
-    fc.assert(
+  it('gives the document that Yjs gives, in any order, and without deleted content', async () => {
+    await fc.assert(
       fc.property(steps, fc.boolean(), fc.nat(), (steps, gc, at) => {
         const { updates, states } = edit(steps, gc)
         const all = [...updates, ...states].reverse()
@@ -117,8 +117,8 @@ describe('[X8] joinUpdates', () => {
     )
   })
 
-  it('keeps the history of a document with gc: false, and knows what adds nothing', () => {
-    fc.assert(
+  it('keeps the history of a document with gc: false, and knows what adds nothing', async () => {
+    await fc.assert(
       fc.property(steps, (steps) => {
         const { updates, states } = edit(steps, false)
         const joined = joinUpdates([], [...states, ...updates], true).updates
@@ -143,7 +143,7 @@ describe('[X8] joinUpdates', () => {
     expect([`${docOf(updates).getText()}`, isMore]).toEqual([`${doc.getText()}`, true])
   })
 
-  it('keeps damaged bytes beside the sound updates', () => {
+  it('keeps damaged bytes beside the sound updates', async () => {
     const doc = new Y.Doc()
     doc.getText().insert(0, 'Boots')
     const sound = Y.encodeStateAsUpdate(doc)
@@ -151,6 +151,6 @@ describe('[X8] joinUpdates', () => {
       const torn = sound.slice(0, length)
       expect(joinUpdates([torn], [sound], false).updates).toEqual([sound, torn])
     }
-    fc.assert(fc.property(fc.uint8Array(), (bytes) => joinUpdates([sound], [bytes], false).updates.length <= 2))
+    await fc.assert(fc.property(fc.uint8Array(), (bytes) => joinUpdates([sound], [bytes], false).updates.length <= 2))
   })
 })

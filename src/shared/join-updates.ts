@@ -69,7 +69,7 @@ function erase(client: number, structs: readonly Struct[], ranges: readonly Rang
   const parts: Struct[] = []
   let next = 0
   for (const struct of structs) {
-    for (let rest: Struct | undefined = struct; rest; ) {
+    for (let rest: Struct | undefined = struct; rest;) {
       while ((ranges[next]?.[1] ?? Number.POSITIVE_INFINITY) <= rest.clock) next++
       const [from, to] = ranges[next] ?? [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]
       const hasContent: boolean = rest.kind > kinds.deleted && rest.kind !== kinds.type

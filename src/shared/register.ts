@@ -67,6 +67,4 @@ export type Given<Part extends string, T> = IfDeclared<Part, NoInfer<T>, T>
 
 /** The declared types of the calls that check their values with `Storable`. */
 export type DeclaredValue =
-  | Declared<'state', never>
-  | Declared<'presence', never>
-  | Declared<'channels'>[KeyOf<'channels'>]
+  Declared<'state', never> | Declared<'presence', never> | Declared<'channels'>[KeyOf<'channels'>]

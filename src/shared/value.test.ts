@@ -46,7 +46,7 @@ describe('is decoded as it was encoded:', () => {
     expect(Object.is((roundTrip([0]) as number[])[0], 0)).toBe(true)
   })
 
-  it('all of JSON and much more, with random parts', () => {
+  it('all of JSON and much more, with random parts', async () => {
     const anything = fc.anything({
       withBigInt: true,
       withDate: true,
@@ -55,9 +55,9 @@ describe('is decoded as it was encoded:', () => {
       withTypedArray: true,
       withSparseArray: false,
       withNullPrototype: false,
-      withUnicodeString: true,
+      stringUnit: 'binary',
     })
-    fc.assert(
+    await fc.assert(
       fc.property(anything, (value) => {
         const bytes = encodeValue(value)
         expect(decodeValue(bytes)).toStrictEqual(value)
@@ -189,8 +189,8 @@ describe('refuses', () => {
     for (const bytes of bad) expect(() => decodeValue(Uint8Array.from(bytes))).toThrow()
   })
 
-  it('random bytes that are not a value, by an error', () => {
-    fc.assert(
+  it('random bytes that are not a value, by an error', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {
           decodeValue(bytes)

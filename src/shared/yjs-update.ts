@@ -182,7 +182,7 @@ export function split(client: number, struct: Struct, clock: number): [Struct, S
   let isInPair = false
   if (kind === kinds.json || kind === kinds.any) cursor.skipItems(kind, length)
   else if (kind === kinds.string)
-    for (let units = 0; units < length; ) {
+    for (let units = 0; units < length;) {
       const byte = cursor.byte()
       cursor.at += byte >= 0xf0 ? 3 : byte >= 0xe0 ? 2 : byte >= 0xc0 ? 1 : 0
       units += byte >= 0xf0 ? 2 : 1

@@ -219,8 +219,7 @@ export type AdmissionMessage =
   | { readonly type: 'removed'; readonly ms: number; readonly isDeleted?: true }
 
 export type Parsed<M> =
-  | { ok: true; message: M }
-  | { ok: false; code: 'malformed' | 'version' | 'too-large'; reason: string }
+  { ok: true; message: M } | { ok: false; code: 'malformed' | 'version' | 'too-large'; reason: string }
 
 export function parseClientMessage(text: string): Parsed<ClientMessage> {
   return parse(text, clientMessageSchema)

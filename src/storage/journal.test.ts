@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { emptyConfiguration } from '../raft/entry.js'
 import type { Snapshot } from '../raft/message.js'
@@ -71,8 +71,8 @@ function writeOf({ what, group, a, b }: Move, disk: MemoryDisk, term: number): G
 }
 
 describe('journal', () => {
-  it('gives the state that the writes have made when it is replayed, after any writes in any lives', () => {
-    fc.assert(
+  it('gives the state that the writes have made when it is replayed, after any writes in any lives', async () => {
+    await fc.assert(
       fc.property(fc.array(move, { maxLength: 60 }), (moves) => {
         const records = new JournalBooks()
         const disk = new MemoryDisk()

@@ -1,5 +1,4 @@
 /** The globals that rooms need and that Jest's jsdom lacks. */
-import { UnsupportedError } from '../client/errors.js'
 import { nodeModule } from '../simulation/doubles/macrotask.js'
 
 type Encoders = Pick<typeof globalThis, 'TextEncoder' | 'TextDecoder'>
@@ -19,13 +18,6 @@ export function supplyGlobals(): void {
   supply(AbortSignal.prototype, 'throwIfAborted', function (this: AbortSignal): void {
     if (this.aborted) throw this.reason
   })
-}
-
-/** Throws an `UnsupportedError` if something is missing that could not be supplied. */
-export function requireGlobals(): void {
-  supplyGlobals()
-  if (typeof TextEncoder === 'undefined')
-    throw new UnsupportedError('workers', "comity/testing needs Node 20.16, 22.3 or later under Jest's jsdom")
 }
 
 function supply(owner: object, name: string, value: unknown): void {

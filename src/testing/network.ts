@@ -5,7 +5,7 @@ import { epoch } from '../simulation/doubles/clock.js'
 import { World } from '../simulation/doubles/world.js'
 import { Doubles } from './doubles.js'
 import { checkDuration } from './duration.js'
-import { requireGlobals } from './globals.js'
+import { supplyGlobals } from './globals.js'
 import type { TestPage } from './page-type.js'
 import { unrestOf } from './rest.js'
 import { VirtualTime } from './time.js'
@@ -86,7 +86,7 @@ const quietTrips = 10
 export function createNetwork(options: NetworkOptions = {}): TestNetwork {
   const { seed = 'comity', latency = 1 } = checkMembers(options, 'options')
   if (typeof seed !== 'string') throw new TypeError(`options.seed: expected a string, got ${typeof seed}`)
-  requireGlobals()
+  supplyGlobals()
   return new MemoryNetwork(seed, checkDuration(latency, 'options.latency', latencyMax))
 }
 

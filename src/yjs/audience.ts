@@ -128,7 +128,7 @@ export class Audience {
     }
     this.#askRefusers()
     const reached = { pages: new Set<string>(), keepers: new Set<string>() }
-    for (let isSettled = false; !isSettled; ) {
+    for (let isSettled = false; !isSettled;) {
       flushStreams()
       await this.#surveyAll(signal)
       const keepers = this.#keepers.peers

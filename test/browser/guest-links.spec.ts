@@ -121,7 +121,7 @@ test(
     await server.close()
 
     const stalled = ann.evaluate(() => {
-      for (const end = Date.now() + 8_000; Date.now() < end; );
+      for (const end = Date.now() + 8_000; Date.now() < end;);
     })
     await eve.waitForFunction(() => window.stage.table.status === 'waiting')
     await stalled

@@ -109,7 +109,7 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
           const tabs = [await meadow.open(), await meadow.open()]
           const swapping = old.page.evaluate(async () => {
             const { store } = window.kit.room
-            for (let done = 0; done < 10; ) {
+            for (let done = 0; done < 10;) {
               const { value = 0, revision = 0 } = (await store.get<number>('count')) ?? {}
               if (await store.compareAndSet('count', { revision }, value + 1)) done++
             }

@@ -31,7 +31,7 @@ function watchTransactions(): void {
     wanted = null
     channel.postMessage('now')
     // Stays in this moment for a second, by when the page has blocked.
-    for (const since = performance.now(); performance.now() - since < 1_000; );
+    for (const since = performance.now(); performance.now() - since < 1_000;);
   }
   const begin = IDBDatabase.prototype.transaction
   IDBDatabase.prototype.transaction = function (...args) {

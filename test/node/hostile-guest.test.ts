@@ -37,7 +37,7 @@ import { type Ground, HostileGuest, kinds, type Path, pieceBytes } from './hosti
 type Link = Awaited<ReturnType<HostileGuest['connect']>>
 
 const until = (condition: () => boolean) => vi.waitUntil(condition, { timeout: 60_000, interval: 10 })
-const one = <T>(arbitrary: fc.Arbitrary<T>): T => fc.sample(arbitrary, 1)[0] as T
+const one = async <T>(arbitrary: fc.Arbitrary<T>): Promise<T> => (await fc.sample(arbitrary, { numRuns: 1 }))[0] as T
 const flipped = (bytes: Uint8Array, at: number): Uint8Array => bytes.map((byte, i) => byte ^ Number(i === at))
 
 /** Ann serves guests and holds a lock. Bob is another member. Eve's tickets are the hostile ones. */
@@ -243,13 +243,17 @@ afterEach(async () => {
 })
 
 /** Each item of the room's wire, and each message of Raft, in a frame that a member's worker would read. */
-function wireFrames(): [string, Uint8Array][] {
+async function wireFrames(): Promise<[string, Uint8Array][]> {
   const incarnation = { counter: 1, nonce: 'nonce' }
   const head = { lineage: null, from: 'eve', fromIncarnation: incarnation, to: hall.ann.peerId, toIncarnation: null }
   const drawn = (cases: Readonly<Record<string, fc.Arbitrary<object>>>) =>
-    Object.entries(cases).map(([type, body]) => ({ type, ...one(body) }))
-  const raft = drawn(wire.bodies).map((message) => ({ type: 'raft', group: 0, message: { ...message, term: 99 } }))
-  return ([one(wire.hello), ...drawn(wire.itemBodies), ...raft] as Item[]).map((item) => [
+    Promise.all(Object.entries(cases).map(async ([type, body]) => ({ type, ...(await one(body)) })))
+  const raft = (await drawn(wire.bodies)).map((message) => ({
+    type: 'raft',
+    group: 0,
+    message: { ...message, term: 99 },
+  }))
+  return ([await one(wire.hello), ...(await drawn(wire.itemBodies)), ...raft] as Item[]).map((item) => [
     item.type === 'raft' ? `raft ${item.message.type}` : item.type,
     encodeFrame({
       ...head,
@@ -260,8 +264,9 @@ function wireFrames(): [string, Uint8Array][] {
 }
 
 /** Without `candidate`, which both sides may send at any time. */
-function messagesOf(cases: Readonly<Record<string, fc.Arbitrary<object>>>): [string, object][] {
-  return Object.entries(cases).flatMap(([type, message]) => (type === 'candidate' ? [] : [[type, one(message)]]))
+function messagesOf(cases: Readonly<Record<string, fc.Arbitrary<object>>>): Promise<[string, object][]> {
+  const kept = Object.entries(cases).filter(([type]) => type !== 'candidate')
+  return Promise.all(kept.map(async ([type, message]): Promise<[string, object]> => [type, await one(message)]))
 }
 
 /** Gives each case a link of its own, a few at a time. Resolves with the names of those that have not ended as expected. */
@@ -306,7 +311,7 @@ async function readBack(link: Link, name = 'notes'): Promise<unknown> {
 describe.for(['relay', 'direct'] as const)('[U1] on the %s path', (path) => {
   it("each message of the room's wire and of a member ends the link", async () => {
     const eve = eveWith(hall.tickets.author)
-    const cases = [...wireFrames(), ...messagesOf({ ...memberMessages, ...answers, hello })]
+    const cases = [...(await wireFrames()), ...(await messagesOf({ ...memberMessages, ...answers, hello }))]
 
     expect(
       await survivors(
@@ -323,8 +328,8 @@ describe.for(['relay', 'direct'] as const)('[U1] on the %s path', (path) => {
       type,
       { type, name: type === 'open' ? 'text' : 'notes', vector: Uint8Array.of(0) },
     ])
-    const others = path === 'relay' ? wireFrames() : wireFrames().slice(0, 3)
-    const cases = [...asking, ...messagesOf({ ...guestMessages, ...memberMessages }), ...others]
+    const others = path === 'relay' ? await wireFrames() : (await wireFrames()).slice(0, 3)
+    const cases = [...asking, ...(await messagesOf({ ...guestMessages, ...memberMessages })), ...others]
 
     // A new user waits for its welcome until the store has its use of the ticket.
     const open = () => eve.connect(path, { browser: newSecret() })

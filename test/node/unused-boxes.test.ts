@@ -8,7 +8,7 @@ import { deletedIdOf } from '../../src/signaling/mailbox/passes.js'
 import { Quotas } from '../../src/signaling/mailbox/quotas.js'
 import { passBoxOf, prefixOf } from '../../src/signaling/mailbox/store.js'
 import { box, copyOf, newFolder, sha256 } from '../../src/signaling/mailbox/test-mailbox.js'
-import { hasSqlite, openObjectStorage } from '../released/stored-boxes.js'
+import { openObjectStorage } from '../released/stored-boxes.js'
 
 const lines: string[] = []
 beforeEach(() => {
@@ -53,7 +53,7 @@ async function startServer(kind: string, given: MailboxLimits = {}, diskBytes = 
   }
 }
 
-describe.each(hasSqlite ? ['Node', 'Cloudflare'] : ['Node'])('[X5] a server of %s', (kind) => {
+describe.each(['Node', 'Cloudflare'])('[X5] a server of %s', (kind) => {
   it("keeps a yearly event's box while it has space", async () => {
     const server = await startServer(kind)
     await server.put('event')

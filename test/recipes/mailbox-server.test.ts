@@ -13,7 +13,6 @@ import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
 const page = 'docs/servers/mailbox.md'
 const text = readFileSync(join(root, page), 'utf8')
-const hasSqlite = Boolean(process.getBuiltinModule?.('node:sqlite'))
 const [first, second] = [copyOf('first'), copyOf('second')]
 const clientOf = ({ url }: SignalingServer, address = 'trip'): MailboxStorage => httpStorage({ url, address })
 
@@ -41,8 +40,8 @@ it.runIf(process.platform === 'linux')('the shell command deletes one room', asy
   expect(await Promise.all(clients.map((client) => client.list(box)))).toEqual([[], [first.id]])
 })
 
-it.runIf(hasSqlite)('two servers share a table, which lists the copies in the order of arrival', async () => {
-  const { DatabaseSync } = Object(process.getBuiltinModule('node:sqlite'))
+it('two servers share a table, which lists the copies in the order of arrival', async () => {
+  const { DatabaseSync } = process.getBuiltinModule('node:sqlite')
   const database = new DatabaseSync(':memory:')
   onTestFinished(() => database.close())
   const sql = async (text: string, ...values: (string | Uint8Array)[]) => database.prepare(text).all(...values)
@@ -65,4 +64,4 @@ it('the tables have each limit and refusal', () => {
     expect(text).toMatch(new RegExp(`^\\| ${status} \\|.*\`${name}\``, 'm'))
 })
 
-itRunsEveryBlock(page, hasSqlite ? {} : { 'ORDER BY': 'needs node:sqlite, which `test:more` has with Node 24' })
+itRunsEveryBlock(page)

@@ -27,10 +27,11 @@ mkdirSync(folder)
 const write = (name: string, data: string | Uint8Array) => writeFileSync(new URL(name, folder), data)
 
 /** Three random messages of each type, in base64. */
-function samplesOf(cases: Readonly<Record<string, fc.Arbitrary<Parameters<typeof writeMessage>[0]>>>): string[] {
-  return Object.values(cases)
-    .flatMap((messages) => fc.sample(messages, { seed: 1, numRuns: 3 }))
-    .map((message) => Buffer.from(writeMessage(message)).toString('base64'))
+async function samplesOf(
+  cases: Readonly<Record<string, fc.Arbitrary<Parameters<typeof writeMessage>[0]>>>,
+): Promise<string[]> {
+  const drawn = await Promise.all(Object.values(cases).map((messages) => fc.sample(messages, { seed: 1, numRuns: 3 })))
+  return drawn.flat().map((message) => Buffer.from(writeMessage(message)).toString('base64'))
 }
 
 const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
@@ -85,10 +86,10 @@ const facts: GuestFacts = {
 }
 write('facts.json', JSON.stringify(facts))
 const messages = {
-  hello: samplesOf({ hello }),
-  answer: samplesOf(answers),
-  guest: samplesOf(guestMessages),
-  member: samplesOf(memberMessages),
+  hello: await samplesOf({ hello }),
+  answer: await samplesOf(answers),
+  guest: await samplesOf(guestMessages),
+  member: await samplesOf(memberMessages),
 }
 write('messages.json', JSON.stringify(messages))
 

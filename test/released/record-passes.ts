@@ -1,6 +1,6 @@
 /**
  * Records what servers and a browser of a release from 0.15.0 on store of passes, for `stored-passes.test.ts`:
- * `node scripts/run.mjs test/released/record-passes.ts VERSION`, with Node 22.13 or later. It never overwrites a recording.
+ * `node scripts/run.mjs test/released/record-passes.ts VERSION`. It never overwrites a recording.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

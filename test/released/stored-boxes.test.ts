@@ -11,7 +11,6 @@ import { todaysServers } from './mailbox-code.js'
 import {
   box,
   copyOf,
-  hasSqlite,
   idleMs,
   idsIn,
   largeCopy,
@@ -86,7 +85,7 @@ describe.each(['0.11.0', '0.12.0'])('a server of %s has left', (release) => {
     expect((await bench.entered(url, openRoom, 'ben')).answer.roomId).toBe('id of the room')
   })
 
-  it.runIf(hasSqlite)('[X6] the tables of a Durable Object, with its boxes and its rooms', async () => {
+  it('[X6] the tables of a Durable Object, with its boxes and its rooms', async () => {
     const { worker, enter } = startObject(recorded)
     await expectWaitForAnn(enter)
     expect(await enter(openRoom, 'ben')).toHaveProperty('roomId', 'id of the room')
@@ -117,13 +116,13 @@ describe.each(['0.12.0'])('a server of %s has also left', (release) => {
     expect(await idsIn(todaysServers.httpStorage({ url, address: openRoom }))).toEqual(idsOf('ann', 'ben'))
   })
 
-  it.runIf(hasSqlite)('[X6] the boxes that an address has begun on that day, in a Durable Object', async () => {
+  it('[X6] the boxes that an address has begun on that day, in a Durable Object', async () => {
     const { worker } = startObject(recorded, 0, { mailbox: { limits: { addressBoxesPerDay: 3 } } })
     await put(worker.storageOf('third room'), copyOf('dan'))
     await expect(put(worker.storageOf('fourth room'), copyOf('eve'))).rejects.toThrow('addressBoxesPerDay')
   })
 
-  it.runIf(hasSqlite)('[X6] the time of its note of rooms, so ten minutes later no page waits for Ann', async () => {
+  it('[X6] the time of its note of rooms, so ten minutes later no page waits for Ann', async () => {
     const answer = await startObject(recorded, 600_000).enter(openRoom, 'newcomer')
     expect(answer).toHaveProperty('roomId', 'id of the room')
     expect(answer).not.toHaveProperty('unsureMs')

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import process from 'node:process'
+import { DatabaseSync, type SQLInputValue } from 'node:sqlite'
 import type { ObjectStorage } from '../../src/cloudflare/platform.js'
 import type { MailboxStorage } from '../../src/mailbox/index.js'
 
@@ -84,23 +84,10 @@ export function unpackDirectory(files: Readonly<Record<string, string>>, directo
   return directory
 }
 
-/** What is used of `DatabaseSync`, which the types of Node 20 lack. */
-interface Database {
-  exec(statements: string): void
-  prepare(statement: string): { all(...values: unknown[]): Record<string, unknown>[] }
-  close(): void
-}
-
-/** Undefined before Node 22.13. */
-const sqlite = process.getBuiltinModule('node:sqlite') as { DatabaseSync: new (file: string) => Database } | undefined
-
-export const hasSqlite = sqlite !== undefined
-
-/** The storage of a Durable Object in a file of Node's own SQLite. Throws without `hasSqlite`. */
+/** The storage of a Durable Object in a file of Node's own SQLite. */
 export function openObjectStorage(file: string): ObjectStorage & { close(): void } {
-  if (!sqlite) throw new Error('expected Node 22.13 or later, which has node:sqlite')
-  const database = new sqlite.DatabaseSync(file)
-  const run = (query: string, values: unknown[] = []) => database.prepare(query).all(...values)
+  const database = new DatabaseSync(file)
+  const run = (query: string, values: unknown[] = []) => database.prepare(query).all(...(values as SQLInputValue[]))
   return {
     sql: {
       get databaseSize() {

@@ -13,7 +13,7 @@ import { newFolder } from '../../src/signaling/mailbox/test-mailbox.js'
 import { Bench } from '../../src/signaling/test-kit.js'
 import { todaysServers } from './mailbox-code.js'
 import type { RecordedPasses } from './record-passes.js'
-import { box, copyOf, hasSqlite, idsIn, openObjectStorage, unpackDirectory } from './stored-boxes.js'
+import { box, copyOf, idsIn, openObjectStorage, unpackDirectory } from './stored-boxes.js'
 import { startWorker } from './worker-in-node.js'
 
 const bench = new Bench()
@@ -43,7 +43,7 @@ describe.each(['0.15.0'])('%s has left', (release) => {
     await expectPasses((await bench.server({ mailbox: { directory } })).url)
   })
 
-  it.runIf(hasSqlite)('[X6] the same in the tables of a Durable Object', async () => {
+  it('[X6] the same in the tables of a Durable Object', async () => {
     // With the real date the boxes would expire. The object's timers end with the fake ones.
     vi.useFakeTimers({
       now: recorded.at,

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Awareness } from 'y-protocols/awareness'
 import * as Y from 'yjs'
@@ -454,9 +454,8 @@ describe('a keeper', () => {
     })
     const { room } = tabs[1].page
     const to = keeper.tab.page.peerId
-    for (const [i, updates] of fc
-      .sample(fc.array(fc.oneof(cut(valid), changed(valid)), { minLength: 8 }), 30)
-      .entries()) {
+    const drawn = await fc.sample(fc.array(fc.oneof(cut(valid), changed(valid)), { minLength: 8 }), { numRuns: 30 })
+    for (const [i, updates] of drawn.entries()) {
       const channel = room.channel(`yjs/document/${i}`)
       const stop = channel.listen(() => {})
       for (const data of updates) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Awareness } from 'y-protocols/awareness'
 import * as Y from 'yjs'
@@ -329,7 +329,7 @@ describe('bad input', () => {
       return Y.encodeStateAsUpdate(doc)
     })
     const channel = ann.tab.page.room.channel('yjs/document/notes')
-    for (const data of fc.sample(fc.oneof(cut(valid), changed(valid)), 300))
+    for (const data of await fc.sample(fc.oneof(cut(valid), changed(valid)), { numRuns: 300 }))
       void channel.send({ type: 'update', data, question: 0 }, { to: bob.peerId })
     ann.text.insert(0, 'goes on')
     await story.until(() => areEqual([ann, bob]))

@@ -71,7 +71,7 @@ export function isInert(host: Element): boolean {
     document
   const found = [fullscreenElement ?? webkitFullscreenElement]
   // A modal dialog has the focus, also if it is in a component's shadow root or has that component's content in a slot.
-  for (let root: Document | ShadowRoot | null | undefined = document; root && root !== host.shadowRoot; ) {
+  for (let root: Document | ShadowRoot | null | undefined = document; root && root !== host.shadowRoot;) {
     found.push(...root.querySelectorAll(modal))
     for (let node = root.activeElement?.parentElement; node; node = node.parentElement)
       if (node.shadowRoot?.querySelector(modal)) found.push(node)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Clock, Instant, Timer } from '../../shared/instant.js'
 import { encodeValue } from '../../shared/value.js'
@@ -122,7 +122,7 @@ describe('room.intents', () => {
     const plan = fc.record({ in: fc.integer({ min: 1_000, max: 1_300 }), duration: fc.integer({ min: 1, max: 800 }) })
     const delay = fc.integer({ min: 0, max: 300 })
     await fc.assert(
-      fc.asyncProperty(plan, plan, delay, delay, async (planA, planB, delayA, delayB) => {
+      fc.property(plan, plan, delay, delay, async (planA, planB, delayA, delayB) => {
         const clock = new TestClock()
         const world: Page[] = []
         const pages = [new Page('a', world, clock, delayA), new Page('b', world, clock, delayB)] as const

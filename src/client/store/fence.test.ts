@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { StaleFenceError } from '../errors.js'
 import { createFence, type FenceClaim, type FenceState, type ResourceFence } from './fence.js'
@@ -96,7 +96,7 @@ describe('createFence', () => {
     expect(bounded.state().rooms).toEqual([{ room: '', floor: 2, tokens: [['c', 3]] }])
   })
 
-  it('[T2] never accepts an older token than before for a lock, with limits and restarts', () => {
+  it('[T2] never accepts an older token than before for a lock, with limits and restarts', async () => {
     const claim = fc.record({
       room: fc.constantFrom('r', 's'),
       name: fc.constantFrom('a', 'b', 'c', 'd'),
@@ -104,7 +104,7 @@ describe('createFence', () => {
     })
     const step = fc.oneof({ weight: 8, arbitrary: claim }, { weight: 1, arbitrary: fc.constant('restart' as const) })
     const bound = fc.option(fc.integer({ min: 1, max: 3 }), { nil: undefined })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), bound, (steps, maxNames) => {
         let fence = createFence(maxNames === undefined ? {} : { maxNames })
         const newest = new Map<string, number>()

@@ -37,10 +37,7 @@ export interface VariableConflict<T> {
  * to keep each part once. Until the next `set`, the note of an answer's edits takes a second, hidden variable.
  */
 export type ConflictStrategy<T> =
-  | 'last-writer-wins'
-  | 'reject'
-  | { merge(a: T, b: T): T }
-  | { resolve(conflict: VariableConflict<T>): T | Promise<T> }
+  'last-writer-wins' | 'reject' | { merge(a: T, b: T): T } | { resolve(conflict: VariableConflict<T>): T | Promise<T> }
 
 type Versions<T> = readonly [VariableVersion<T>, ...VariableVersion<T>[]]
 

@@ -2,17 +2,13 @@
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import process from 'node:process'
 import type { Manifest } from './manifest.js'
 
 /** The longest name of a Worker, in characters: a label of DNS has 63, and the address of a preview adds nine. */
 const nameLengthMax = 54
 
-/** The wrangler for a version of Node such as `22.19.0`. It is no range, since minor releases of wrangler drop old Nodes. */
-export function wranglerFor(node: string): string {
-  const [major = 0, minor = 0] = node.split('.').map(Number)
-  return major > 22 || (major === 22 && minor >= 19) ? '4.173.1' : '4.86.0'
-}
+/** It is no range, since minor releases of wrangler drop old Nodes. */
+const wrangler = '4.178.0'
 
 /** Adapts the app's files in `folder`, and returns its manifest with wrangler. */
 export function addCloudflare(folder: string, manifest: Manifest): Manifest {
@@ -42,7 +38,7 @@ export function addCloudflare(folder: string, manifest: Manifest): Manifest {
       preview: 'npm run build && wrangler dev',
       deploy: 'npm run build && wrangler deploy',
     },
-    devDependencies: { ...manifest.devDependencies, wrangler: wranglerFor(process.versions.node) },
+    devDependencies: { ...manifest.devDependencies, wrangler },
     // These packages get their binaries without a script.
     allowScripts: { ...manifest.allowScripts, esbuild: false, sharp: false, workerd: false },
   }

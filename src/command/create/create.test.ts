@@ -2,7 +2,6 @@ import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { temporaryPath } from '../../storage/lmdb/test-directories.js'
-import { wranglerFor } from './cloudflare.js'
 import { create } from './create.js'
 import { manifestOf } from './manifest.js'
 
@@ -22,11 +21,6 @@ it('refuses a folder that is not empty, a file and wrong arguments, and writes n
   ] as const)
     await expect(create(args)).rejects.toMatchObject({ name: 'UsageError', message: expect.stringContaining(words) })
   expect(readdirSync(folder)).toEqual(['.mine'])
-})
-
-it('chooses a wrangler that runs on the Node in use', () => {
-  for (const node of ['20.19.0', '20.20.2', '22.18.0']) expect(wranglerFor(node)).toBe('4.86.0')
-  for (const node of ['22.19.0', '24.0.0']) expect(wranglerFor(node)).toBe('4.173.1')
 })
 
 it.each([

@@ -5,7 +5,7 @@ import process from 'node:process'
 import { readArguments, UsageError } from '../mistake.js'
 import { copyTree } from '../trees.js'
 import { addCloudflare } from './cloudflare.js'
-import { needsOldSqlite, settingsOf } from './install-scripts.js'
+import { settingsOf } from './install-scripts.js'
 import { manifestOf, packagesOf, type Template } from './manifest.js'
 import { runNpm } from './npm.js'
 import { packageRoot, packInto } from './own-package.js'
@@ -48,8 +48,6 @@ export async function create(args: readonly string[]): Promise<void> {
   process.stdout.write(`Packing Comity for an app in ${folder}\n`)
   writeApp(folder, template, hasWorker)
   process.stdout.write('Installing its packages\n')
-  if (template === 'team' && needsOldSqlite())
-    process.stdout.write('If npm has to compile SQLite, that takes minutes, and needs Python and a C++ compiler\n')
   runNpm(['install', '--include=dev', '--no-audit', '--no-fund'], folder, 'The app is written: run npm install in it')
   tryPackages(folder, packagesOf(template))
   process.stdout.write(`

@@ -1,14 +1,5 @@
 /** Tells npm and pnpm which install scripts a new app needs. Their recent releases warn of any other script, or fail. */
-import process from 'node:process'
 import type { Template } from './manifest.js'
-
-/**
- * better-sqlite3 13 has its binaries in the package, but crashes without Node-API 10, which came with Node 22.14.
- * Version 12 downloads or compiles its binary in an install script.
- */
-export function needsOldSqlite(): boolean {
-  return Number(process.versions['napi']) < 10
-}
 
 /** npm's `allowScripts`. The refused packages get their binaries without a script. */
 export function allowedScripts(template: Template): Record<string, boolean> {
@@ -24,8 +15,7 @@ ignore-scripts=true
 /** The text of each file of settings, by its name. */
 export function settingsOf(template: Template): Record<string, string> {
   if (template !== 'team') return {}
-  const isOld = needsOldSqlite()
-  const builds = Object.entries({ ...allowedScripts(template), 'better-sqlite3': isOld })
+  const builds = Object.entries({ ...allowedScripts(template), 'better-sqlite3': false })
   const pnpm = `allowBuilds:\n${builds.map(([name, isAllowed]) => `  ${name}: ${isAllowed}\n`).join('')}`
-  return { 'pnpm-workspace.yaml': pnpm, ...(!isOld && { '.npmrc': npmrc }) }
+  return { 'pnpm-workspace.yaml': pnpm, '.npmrc': npmrc }
 }

@@ -1,5 +1,5 @@
 /** The `package.json` of a new app. */
-import { allowedScripts, needsOldSqlite } from './install-scripts.js'
+import { allowedScripts } from './install-scripts.js'
 import { readOwnManifest } from './own-package.js'
 
 /** A folder of `starter`. */
@@ -19,13 +19,13 @@ export interface Manifest {
 const teamVersions: Readonly<Record<string, string>> = {
   '@types/better-sqlite3': '9.6.0',
   '@types/express': '5.0.6',
-  'better-auth': '1.7.30',
-  'better-sqlite3': needsOldSqlite() ? '12.11.1' : '13.2.0',
+  'better-auth': '1.7.33',
+  'better-sqlite3': '13.3.0',
   express: '5.3.0',
   'express-rate-limit': '8.7.6',
   'express-static-gzip': '3.0.2',
   sharp: '0.35.6',
-  tsx: '4.23.16',
+  tsx: '4.23.18',
   'vite-plugin-compression2': '2.5.4',
 }
 

@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import { createServer, type Server as HttpServer } from 'node:http'
 import { Server } from 'node:https'
-import type { Duplex } from 'node:stream'
+import type { Socket } from 'node:net'
 import { pendingMs } from '../../signaling/server/pending-sockets.js'
 import type { Certificate } from './certificate.js'
 import { redirectToHttps } from './redirect.js'
@@ -13,7 +13,7 @@ const silentMs = 30_000
 const handshakeByte = 22
 
 class SiteServer extends Server {
-  readonly #sockets = new Set<Duplex>()
+  readonly #sockets = new Set<Socket>()
 
   constructor(certificate: Certificate, names: readonly string[]) {
     super({ ...certificate, handshakeTimeout: pendingMs })
@@ -22,7 +22,7 @@ class SiteServer extends Server {
     const plain = createServer(redirectToHttps(new X509Certificate(certificate.cert), names))
     // Node's own listener begins the handshake, which has to wait for the first byte.
     const tlsListeners = this.listeners('connection')
-    this.removeAllListeners('connection').on('connection', (socket: Duplex) => {
+    this.removeAllListeners('connection').on('connection', (socket: Socket) => {
       // A socket that does not turn to TLS has this time for its whole life.
       const timer = setTimeout(() => socket.destroy(), pendingMs).unref()
       this.#sockets.add(socket)

@@ -26,17 +26,17 @@ function expectRefusal(outcome: object): void {
 }
 
 describe('an export', () => {
-  it('that is cut is refused, and so is one whose body is cut', () => {
+  it('that is cut is refused, and so is one whose body is cut', async () => {
     const input = fc.oneof(cut(backup.map(encodeBackup)), cut(backup.map(encode)).map(around))
-    fc.assert(
+    await fc.assert(
       fc.property(input, (data) => expectRefusal(outcomeOf(() => decodeBackup(data)))),
       { numRuns },
     )
   })
 
-  it('that is changed, outside or under its checksum, is refused or is another valid one', () => {
+  it('that is changed, outside or under its checksum, is refused or is another valid one', async () => {
     const input = fc.oneof(changed(backup.map(encodeBackup)), changed(backup.map(encode)).map(around))
-    fc.assert(
+    await fc.assert(
       fc.property(input, (data) => {
         const outcome = outcomeOf(() => decodeBackup(data))
         if ('error' in outcome) return expectRefusal(outcome)

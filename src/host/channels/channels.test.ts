@@ -1,5 +1,5 @@
 /** One worker, and packets of a neighbour that keeps no rule. Whole rooms are in `test/scenario/channels.test.ts`. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { ChannelNews } from '../../contract/channels.js'
 import { messageBytesMax, unsettledMax } from '../../shared/channel.js'
@@ -42,8 +42,8 @@ function listeningWorker() {
 
 const piece = (size: number, length = 1): Body => ({ type: 'piece', stream: 1, size, data: new Uint8Array(length) })
 
-it('takes any packets in any order, and ends each stream that it has told of', () => {
-  fc.assert(
+it('takes any packets in any order, and ends each stream that it has told of', async () => {
+  await fc.assert(
     fc.property(fc.array(packet, { maxLength: 30 }), (packets) => {
       const { channels, news, connect } = listeningWorker()
       const send = connect('ann')

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Branch } from '../../machine/command.js'
 import type { EntryId } from '../../raft/entry.js'
@@ -206,8 +206,8 @@ describe('[N2] [N3] between any number of histories', () => {
     expect([winner(left, late), winner(left, early), winner(early, late)]).toEqual(['b', 'a', 'b'])
   })
 
-  it('there is one total order, so it does not matter which ones meet first', () => {
-    fc.assert(
+  it('there is one total order, so it does not matter which ones meet first', async () => {
+    await fc.assert(
       fc.property(steps, (plan) => {
         const all = grow(plan)
         for (const a of all)
@@ -223,8 +223,8 @@ describe('[N2] [N3] between any number of histories', () => {
     )
   })
 
-  it('a history that contains only a part of another one never goes on, so no command is lost', () => {
-    fc.assert(
+  it('a history that contains only a part of another one never goes on, so no command is lost', async () => {
+    await fc.assert(
       fc.property(steps, fc.nat(20), fc.nat(3), (plan, of, more) => {
         const all = grow(plan)
         const part = all[of % all.length] as History
@@ -242,8 +242,8 @@ describe('[N2] [N3] between any number of histories', () => {
     )
   })
 
-  it('agreeing on more never lowers a history\u2019s place', () => {
-    fc.assert(
+  it('agreeing on more never lowers a history\u2019s place', async () => {
+    await fc.assert(
       fc.property(steps, fc.nat(20), fc.nat(20), (plan, i, j) => {
         const all = grow(plan)
         const [one, other] = [all[i % all.length] as History, all[j % all.length] as History]
@@ -397,9 +397,9 @@ describe('[N3] the index at which two histories part', () => {
     return all
   }
 
-  it('everything agreed on before it is in both histories, whichever left the other', () => {
+  it('everything agreed on before it is in both histories, whichever left the other', async () => {
     let shared = 0
-    fc.assert(
+    await fc.assert(
       fc.property(growth, fc.nat(3), (plan, behind) => {
         const all = growLogs(plan)
         for (const mine of all)

@@ -360,8 +360,8 @@ const situations = fc
   })
 
 describe('in random situations', () => {
-  it('[M3, M4] a step removes at most a minority, keeps reachable quorums, and is well-formed', () => {
-    fc.assert(
+  it('[M3, M4] a step removes at most a minority, keeps reachable quorums, and is well-formed', async () => {
+    await fc.assert(
       fc.property(situations, (given) => {
         const step = nextConfiguration(given)
         if (!step) return
@@ -413,7 +413,7 @@ describe('in random situations', () => {
     )
   })
 
-  it('the steps end with as many voters as wanted when no peer is away', () => {
+  it('the steps end with as many voters as wanted when no peer is away', async () => {
     const calm = situations.map((given): Situation => {
       const candidates = [...given.candidates.values()].map((one) => ({
         ...one,
@@ -424,7 +424,7 @@ describe('in random situations', () => {
       }))
       return { ...given, candidates: new Map(candidates.map((one) => [one.peerId, one])) }
     })
-    fc.assert(
+    await fc.assert(
       fc.property(calm, (given) => {
         let configuration = given.configuration
         for (let steps = 0; ; steps += 1) {

@@ -22,7 +22,7 @@ export function fitsInto(letter: Side, own: Side, merges: Merges): boolean {
 function loses({ machine, lineage, ties }: Side, into: MachineState, merges: Merges): boolean {
   const store = endedStoreOf(machine, lineage, ties)
   const judge = store && new Judge(store, into, { ...merges, unmerged: [] })
-  for (let at: number | null = 0; judge && at !== null; ) {
+  for (let at: number | null = 0; judge && at !== null;) {
     const { left, next } = judge.batch(into, at, () => null)
     if (left.length > 0) return true
     at = next

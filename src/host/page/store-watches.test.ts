@@ -278,8 +278,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 )
 
-it('[S10] a page keeps an exact copy, wherever it stopped and whatever restarts', () => {
-  fc.assert(
+it('[S10] a page keeps an exact copy, wherever it stopped and whatever restarts', async () => {
+  await fc.assert(
     fc.property(
       fc.array(step, { maxLength: 40, size: 'max' }),
       fc.array(fc.nat(3), { minLength: 40, maxLength: 40 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { changed, cut } from '../../../test/damage.js'
 import { assertEnd, readerOf, written } from '../../shared/bytes.js'
@@ -19,16 +19,16 @@ function decode(bytes: Uint8Array): Packet | null {
   }
 }
 
-it('reads what was written', () => {
-  fc.assert(fc.property(packet, (one) => void expect(decode(encode(one))).toEqual(one)))
+it('reads what was written', async () => {
+  await fc.assert(fc.property(packet, (one) => void expect(decode(encode(one))).toEqual(one)))
 })
 
-it('refuses a packet that is cut off', () => {
-  fc.assert(fc.property(cut(packet.map(encode)), (bytes) => void expect(decode(bytes)).toBeNull()))
+it('refuses a packet that is cut off', async () => {
+  await fc.assert(fc.property(cut(packet.map(encode)), (bytes) => void expect(decode(bytes)).toBeNull()))
 })
 
-it('refuses a changed packet, or reads one that can be passed on', () => {
-  fc.assert(
+it('refuses a changed packet, or reads one that can be passed on', async () => {
+  await fc.assert(
     fc.property(changed(packet.map(encode)), (bytes) => {
       const read = decode(bytes)
       if (read) expect(decode(encode(read))).toEqual(read)

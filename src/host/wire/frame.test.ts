@@ -359,8 +359,8 @@ describe('reports as malformed', () => {
 })
 
 describe('decoding never throws', () => {
-  it('on random bytes', () => {
-    fc.assert(
+  it('on random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
         expect(['malformed', 'version', undefined]).toContain((decodeFrame(bytes) as { reason?: string }).reason)
       }),
@@ -368,10 +368,10 @@ describe('decoding never throws', () => {
     )
   })
 
-  it('on a frame with changed bytes: the result is malformed or can be encoded again', () => {
+  it('on a frame with changed bytes: the result is malformed or can be encoded again', async () => {
     const bytes = encodeFrame(frame)
     const change = fc.array(fc.tuple(fc.nat(bytes.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 })
-    fc.assert(
+    await fc.assert(
       fc.property(change, (changes) => {
         const changed = bytes.slice()
         for (const [at, byte] of changes) changed[at] = byte

@@ -22,9 +22,9 @@ function reordered<T>(value: T): T {
 }
 
 describe('any frame that a host may send', () => {
-  it('decodes to what was encoded, and equal frames have equal bytes', () => {
+  it('decodes to what was encoded, and equal frames have equal bytes', async () => {
     const [sent, received] = [emptyHeadCache(), emptyHeadCache()]
-    fc.assert(
+    await fc.assert(
       fc.property(frame, (frame) => {
         const bytes = encodeFrame(frame)
         const decoded = decodeFrame(bytes)
@@ -128,9 +128,9 @@ it('puts given bytes in the place of a configuration, which the tests below rely
 })
 
 describe('damaged and invented bytes', () => {
-  it('a frame that was cut, or has changed bits', () => {
+  it('a frame that was cut, or has changed bits', async () => {
     const flips = fc.array(fc.tuple(fc.nat(), fc.nat(7)), { minLength: 1, maxLength: 6 })
-    fc.assert(
+    await fc.assert(
       fc.property(frame, flips, fc.nat(), (frame, flips, cut) => {
         const bytes = encodeFrame(frame)
         expect(take(bytes.subarray(0, cut % bytes.length)).ok).toBe(false)
@@ -141,9 +141,9 @@ describe('damaged and invented bytes', () => {
     )
   })
 
-  it('a frame in which bytes were removed or added, or that announces huge lengths', () => {
+  it('a frame in which bytes were removed or added, or that announces huge lengths', async () => {
     const valid = frame.map((frame) => encodeFrame(frame))
-    fc.assert(
+    await fc.assert(
       fc.property(changed(valid), (bytes) => void take(bytes)),
       { numRuns: 300 },
     )
@@ -156,9 +156,9 @@ describe('damaged and invented bytes', () => {
     expect(timeOf(aroundConfiguration(flood)) / timeOf(aroundConfiguration(single))).toBeLessThan(50)
   })
 
-  it('nested CBOR items that announce any length', () => {
+  it('nested CBOR items that announce any length', async () => {
     const parts = fc.array(fc.oneof({ weight: 3, arbitrary: head }, fc.array(fc.nat(255), { maxLength: 6 })))
-    fc.assert(
+    await fc.assert(
       fc.property(parts, fc.nat(40), fc.constantFrom(0x81, 0xa1, 0xc1, 0x82, 0xd8), (parts, depth, open) => {
         const bytes = Uint8Array.from([...Array<number>(depth).fill(open), ...parts.flat()])
         take(bytes)

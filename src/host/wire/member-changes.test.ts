@@ -51,7 +51,7 @@ class Line {
 }
 
 describe('shortened configurations', () => {
-  it('arrive as they were, whatever has changed', () => {
+  it('arrive as they were, whatever has changed', async () => {
     const all = ids(20)
     const configuration = fc
       .tuple(fc.subarray(all, { minLength: 10 }), fc.integer({ min: 1, max: 7 }), fc.constantFrom(...all), fc.boolean())
@@ -59,7 +59,7 @@ describe('shortened configurations', () => {
         ...configurationOf(members, voters, reloaded),
         ...(!isKnown && reloaded < 'peer-103' && { incarnations: {} }),
       }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.array(configuration, { minLength: 1, maxLength: 3 })), (appends) => {
         const line = new Line()
         for (const [i, configurations] of appends.entries()) {

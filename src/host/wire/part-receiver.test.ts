@@ -20,9 +20,9 @@ function partsOf(whole: Uint8Array, frame: number, partBytes: number): Part[] {
   })
 }
 
-it('parts that are lost, repeated or out of order give a frame as it was sent, or none', () => {
+it('parts that are lost, repeated or out of order give a frame as it was sent, or none', async () => {
   const fault = fc.record({ at: fc.nat(), removed: fc.nat(1), again: fc.option(fc.nat()) })
-  fc.assert(
+  await fc.assert(
     fc.property(frames, fc.integer({ min: 1, max: 16 }), fc.array(fault, { maxLength: 3 }), (frames, size, faults) => {
       const sent = frames.flatMap((whole, frame) => partsOf(whole, frame, size))
       const parts = [...sent]
@@ -40,7 +40,7 @@ it('parts that are lost, repeated or out of order give a frame as it was sent, o
   )
 })
 
-it('parts of any size and offset that a frame can carry take memory by what has arrived, not by what they announce', () => {
+it('parts of any size and offset that a frame can carry take memory by what has arrived, not by what they announce', async () => {
   const part = fc
     .record({
       frame: fc.nat(1),
@@ -53,7 +53,7 @@ it('parts of any size and offset that a frame can carry take memory by what has 
   const set = vi.spyOn(Uint8Array.prototype, 'set')
   onTestFinished(() => set.mockRestore())
   let grown = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { maxLength: 30, size: 'max' }), (parts) => {
       const receiver = new PartReceiver()
       set.mockClear()

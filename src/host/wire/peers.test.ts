@@ -199,8 +199,8 @@ describe('[F1] a frame reaches the Raft core only if it is from this life of the
     expect([peers.peer('bob')?.incarnation, link.closed, heard]).toEqual([life(1), null, []])
   })
 
-  it('closes the link on malformed bytes, and never throws', () => {
-    fc.assert(
+  it('closes the link on malformed bytes, and never throws', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         const { peers, link } = acquainted()
         expect(peers.receive(link, bytes)).toBeNull()

@@ -1,5 +1,5 @@
 /** Random packets, for the tests of channels and of frames. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { channelNameMax, messageBytesMax, streamEnds } from '../../shared/channel.js'
 import type { Body, Packet } from './channel-packet.js'
 

@@ -140,9 +140,9 @@ class Play {
   }
 }
 
-it('gives one verdict for each phase, counts only finished parties, and leaves no party waiting for ever', () => {
+it('gives one verdict for each phase, counts only finished parties, and leaves no party waiting for ever', async () => {
   const told = new Set<string>()
-  fc.assert(
+  await fc.assert(
     fc.property(histories, ({ steps, ...options }) => {
       const play = new Play(options)
       for (const [one, ms] of steps) play.do(one.do, one.peer, one.pick, ms)

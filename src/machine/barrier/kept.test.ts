@@ -31,8 +31,8 @@ const histories = fc.record({
   steps: fc.array(step, { maxLength: 40, size: 'max' }),
 })
 
-it('kept seats survive a snapshot, wait for no user who is a party, and end after the last page', () => {
-  fc.assert(
+it('kept seats survive a snapshot, wait for no user who is a party, and end after the last page', async () => {
+  await fc.assert(
     fc.property(histories, ({ steps, ...more }) => {
       const meeting = new AnsweringRoom<string>()
       const { script } = meeting

@@ -95,8 +95,8 @@ describe('[S19] a lasting barrier', () => {
     ms: fc.constantFrom(0, 0, 20_000),
   })
 
-  it('keeps each vote until its round passes or it is taken back, counts no call twice, and survives a snapshot', () => {
-    fc.assert(
+  it('keeps each vote until its round passes or it is taken back, counts no call twice, and survives a snapshot', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30, size: 'max' }), (steps) => {
         const table = new Table()
         const { script, sessions } = table.room

@@ -82,13 +82,13 @@ describe('a counter', () => {
   })
 })
 
-it('[S10] equals a plain sum, also after a restore at any entry', () => {
+it('[S10] equals a plain sum, also after a restore at any entry', async () => {
   const value = fc.oneof(fc.integer({ min: -3, max: 3 }), fc.constantFrom(max, -max))
   const command = fc.oneof(
     fc.record({ name: fc.constantFrom('a', '\ud800'), by: value }).map(({ name, by }) => add(name, by)),
     fc.tuple(fc.constantFrom('a', '\ud800'), value, value).map((drawn) => swap(...drawn)),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(command, { maxLength: 40 }), (commands) => {
       const { script, sessions } = roomOf('ann')
       const plain = new Map<string, bigint>()

@@ -20,9 +20,9 @@ const histories = fc.record({
 
 type Leader = NonNullable<Poll<string>['view']>['leader']
 
-it('has one leader, which goes only when its page has stopped, and then the best candidate leads', () => {
+it('has one leader, which goes only when its page has stopped, and then the best candidate leads', async () => {
   const seen = new Set<string>()
-  fc.assert(
+  await fc.assert(
     fc.property(histories, ({ stability, steps }) => {
       const poll = new Poll(...peers)
       let follower = decodeMachine(poll.bytes())

@@ -117,7 +117,7 @@ class Model {
       want.ask.owner !== null &&
       !want.hold &&
       all.some((other) => !open.has(other) && !other.hold && isPart(want.ask, other.ask))
-    for (let again = true; again; ) {
+    for (let again = true; again;) {
       again = false
       for (const want of open) {
         const isFree = this.canGo(want, all, holds) || !this.behind(want, all, holds).some(isLeft)
@@ -208,7 +208,7 @@ class Model {
   }
 
   process(): void {
-    for (let again = true; again; ) {
+    for (let again = true; again;) {
       again = false
       const all = this.wants()
       const [next] = all.filter((want) => this.canGo(want, all)).sort((a, b) => (before(a, b) ? -1 : 1))
@@ -445,8 +445,8 @@ class Play {
   }
 }
 
-it('[C1][S7][S10][T1] trees, owners, priorities, several names, upgrades, revokes and delays behave as in the simple model', () => {
-  fc.assert(
+it('[C1][S7][S10][T1] trees, owners, priorities, several names, upgrades, revokes and delays behave as in the simple model', async () => {
+  await fc.assert(
     fc.property(steps, (steps) => {
       const play = new Play()
       for (const one of steps) {
@@ -459,9 +459,9 @@ it('[C1][S7][S10][T1] trees, owners, priorities, several names, upgrades, revoke
   )
 })
 
-it('the random histories contain every kind of answer', () => {
+it('the random histories contain every kind of answer', async () => {
   const told = new Set<string>()
-  for (const sample of fc.sample(steps, { numRuns: 300, seed: 1 })) {
+  for (const sample of await fc.sample(steps, { numRuns: 300, seed: 1 })) {
     const play = new Play()
     for (const one of sample) play.run(one)
     for (const word of play.told) told.add(word)

@@ -99,7 +99,7 @@ export function settle(context: Context, touched: Iterable<string>): void {
   const { locks } = context.state
   const around = new Set(touched)
   const names = () => [...around].sort(compareStrings)
-  for (let again = true; again; ) {
+  for (let again = true; again;) {
     again = false
     for (const name of names()) {
       const resource = locks.resources.get(name)

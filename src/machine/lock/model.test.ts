@@ -112,8 +112,8 @@ function idsOf(views: readonly { session: number; request: number }[]): string[]
   return views.map(({ session, request }) => `${session}/${request}`)
 }
 
-it('queues exactly as W3C Web Locks does, for any sequence of requests, releases, steals and closing pages', () => {
-  fc.assert(
+it('queues exactly as W3C Web Locks does, for any sequence of requests, releases, steals and closing pages', async () => {
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 60, size: 'max' }), (operations) => {
       const script = new Script()
       const model = new Model()
@@ -151,8 +151,8 @@ it('queues exactly as W3C Web Locks does, for any sequence of requests, releases
   )
 })
 
-it("[T1] the tokens of a name's exclusive grants only rise, and an entry grants a name at most once", () => {
-  fc.assert(
+it("[T1] the tokens of a name's exclusive grants only rise, and an entry grants a name at most once", async () => {
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 60, size: 'max' }), (operations) => {
       const script = new Script()
       const sessions = new Map(peers.map((peer) => [peer, script.open(peer)]))

@@ -42,10 +42,10 @@ function perform(w: Works<(typeof peers)[number]>, { do: what, peer, key, prefix
   else if (request) expect(w.done(peer, request)).toMatchObject({ type: 'store.deleted', existed: true })
 }
 
-it('no request waits while there is a task for it, no task has two workers, and a restored state equals a replayed one', () => {
+it('no request waits while there is a task for it, no task has two workers, and a restored state equals a replayed one', async () => {
   const seen = new Set<string>()
   const steps = fc.array(operation, { maxLength: 80, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (steps) => {
       const w = new Works(...peers)
       const { script } = w.room

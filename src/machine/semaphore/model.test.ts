@@ -165,8 +165,8 @@ function idsOf(requests: readonly { session: number; request: number }[]): strin
   return requests.map(({ session, request }) => `${session}/${request}`)
 }
 
-it('grants as the rules say: never too many, by rank, all of a request or nothing, and without needless waiting', () => {
-  fc.assert(
+it('grants as the rules say: never too many, by rank, all of a request or nothing, and without needless waiting', async () => {
+  await fc.assert(
     fc.property(operations, (operations) => {
       const play = begin()
       const { script, models } = play
@@ -194,8 +194,8 @@ it('grants as the rules say: never too many, by rank, all of a request or nothin
   )
 })
 
-it('[S10] a peer restored at any entry agrees, and every grant has a higher token than the one before', () => {
-  fc.assert(
+it('[S10] a peer restored at any entry agrees, and every grant has a higher token than the one before', async () => {
+  await fc.assert(
     fc.property(operations, (operations) => {
       const play = begin()
       const { script } = play

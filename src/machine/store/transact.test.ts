@@ -317,8 +317,8 @@ function expectation(model: Model, { compare, success, failure, by }: Step, inde
   return isTwice ? { succeeded: null, results: [], next: model } : { succeeded, results, next }
 }
 
-it('[S10] gives the same results as a plain map, also after the store was restored', () => {
-  fc.assert(
+it('[S10] gives the same results as a plain map, also after the store was restored', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 25, size: 'max' }), fc.nat(5), (steps, cut) => {
       const { script } = roomOf()
       const lives = new Map([

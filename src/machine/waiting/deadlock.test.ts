@@ -320,9 +320,9 @@ const crowded = fc.array(
 )
 const steps = fc.oneof(varied, crowded)
 
-it('a request is refused exactly if some node could then never go on', () => {
+it('a request is refused exactly if some node could then never go on', async () => {
   const count = { granted: 0, queued: 0, refused: 0, mixed: 0, resized: 0, shrunk: 0, kept: 0 }
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       const { script, sessions } = roomOf(...peers)
       const commands = new Map<number, { peer: (typeof peers)[number]; number: number; isLock: boolean }>()

@@ -118,7 +118,7 @@ function reduce(waits: readonly Wait[]): Reduction {
   const left = new Map([...grouped(waits)].map(([node, mine]) => [node, mine.length]))
   const granted = new Set<Wait>()
   const reduction: Reduction = { isGone: (node) => (left.get(node) ?? 0) === 0, isGranted: (wait) => granted.has(wait) }
-  for (let before = -1; before < granted.size; ) {
+  for (let before = -1; before < granted.size;) {
     before = granted.size
     for (const wait of waits) {
       if (granted.has(wait) || wait.behind(reduction).length > 0) continue

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Prng } from '../../simulation/doubles/prng.js'
 import { bytesOf, differenceOf, newBytesOf, noShape, noState, type Shape, shapeAfter, stateAfter } from './change.js'
@@ -23,8 +23,8 @@ const picks = fc.array(fc.nat(), { maxLength: 8 })
 const pick = (all: Uint8Array[], which: number[]) => concat(which.map((i) => all[i % all.length] as Uint8Array))
 
 describe('[X11] a difference', () => {
-  it('gives the bytes back', () =>
-    fc.assert(
+  it('gives the bytes back', async () =>
+    await fc.assert(
       fc.property(runs, picks, picks, (all, one, other) => {
         const [earlier, bytes] = [pick(all, one), pick(all, other)]
         expect(Buffer.compare(joinPieces(earlier, piecesOf(earlier, bytes)), bytes)).toBe(0)
@@ -32,9 +32,9 @@ describe('[X11] a difference', () => {
       { numRuns: 300 },
     ))
 
-  it('costs little more than the bytes that an edit has added', () => {
+  it('costs little more than the bytes that an edit has added', async () => {
     const letter = noise('letter', 100_000)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(100_000), fc.nat(5_000), fc.nat(10_000), (at, removed, added) => {
         const edited = concat([letter.subarray(0, at), noise('new', added), letter.subarray(at + removed)])
         const cost = newBytesOf(differenceOf({ letter, documents: [] }, { letter: edited, documents: [] }))
@@ -45,11 +45,11 @@ describe('[X11] a difference', () => {
     )
   })
 
-  it('gives each document back, and leaves out those that are unchanged', () => {
+  it('gives each document back, and leaves out those that are unchanged', async () => {
     const state = fc.tuple(picks, fc.dictionary(fc.constantFrom('a', 'b', 'c'), fc.array(picks, { maxLength: 3 })))
-    fc.assert(
-      fc.property(runs, state, state, (all, ...both) => {
-        const [before, now] = both.map(([letter, documents]) => ({
+    await fc.assert(
+      fc.property(runs, state, state, (all, first, second) => {
+        const [before, now] = [first, second].map(([letter, documents]) => ({
           letter: pick(all, letter),
           documents: Object.entries(documents).map(
             ([name, list]) => [name, list.map((one) => pick(all, one))] as const,

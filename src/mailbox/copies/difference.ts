@@ -26,7 +26,7 @@ export function piecesOf(earlier: Uint8Array, bytes: Uint8Array): Piece[] {
   const addNew = (from: number, to: number): unknown =>
     to > from && pieces.push(new Uint8Array(bytes.subarray(from, to)))
   let [done, distance, hash] = [0, 0, hashAt(bytes, 0)]
-  for (let at = 0; at + runBytesMin <= bytes.length; ) {
+  for (let at = 0; at + runBytesMin <= bytes.length;) {
     // After a changed number, the earlier bytes go on at the same distance.
     let from = at + distance
     let length = commonLength(old, from, now, at)

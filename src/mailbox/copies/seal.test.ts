@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { deflateSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { encode } from '../../shared/codec.js'
 import { sealAs } from '../test-trip.js'
@@ -21,9 +21,9 @@ const contents = fc.record(
 const withSoundSeal = (packed: Uint8Array) => sealAs(1, packed, key)
 
 describe('[X1] the reader of copies', () => {
-  it('opens what was sealed, and nothing that is cut or changed', () =>
-    fc.assert(
-      fc.asyncProperty(contents, fc.nat(), fc.integer({ min: 1, max: 255 }), async (content, place, bits) => {
+  it('opens what was sealed, and nothing that is cut or changed', async () =>
+    await fc.assert(
+      fc.property(contents, fc.nat(), fc.integer({ min: 1, max: 255 }), async (content, place, bits) => {
         const bytes = (await seal(content, key)) as Uint8Array
         const at = place % bytes.length
         const changed = bytes.map((byte, i) => (i === at ? byte ^ bits : byte))
@@ -33,10 +33,10 @@ describe('[X1] the reader of copies', () => {
       }),
     ))
 
-  it('names anything else under a sound seal as damaged', () => {
+  it('names anything else under a sound seal as damaged', async () => {
     const plain = fc.oneof(fc.uint8Array(), fc.jsonValue().map(encode))
-    return fc.assert(
-      fc.asyncProperty(plain, fc.boolean(), async (bytes, isPacked) => {
+    return await fc.assert(
+      fc.property(plain, fc.boolean(), async (bytes, isPacked) => {
         expect(await unseal(await withSoundSeal(isPacked ? deflateSync(bytes) : bytes), key)).toBe('damaged')
       }),
     )

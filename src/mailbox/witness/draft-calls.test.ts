@@ -70,7 +70,7 @@ describe("[X10] a draft's revision stands for its value", () => {
   /** Ben writes `key` until that has the revision, or writes another key. */
   async function benWrites(trip: Awaited<ReturnType<typeof offline>>, key: string, revision: number) {
     await trip.visit('ben', async ({ set }) => {
-      for (let last = 0; last < revision - 1; ) last = await set('filler', last)
+      for (let last = 0; last < revision - 1;) last = await set('filler', last)
       expect(await set(key, 'Ben')).toBe(revision)
     })
   }

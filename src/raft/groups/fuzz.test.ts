@@ -478,11 +478,11 @@ const together = (options: Partial<RaftGroupsOptions>) =>
   new RaftGroups({ ...timing, ...options, peerId: me, epoch: 1 })
 
 describe('the groups of one process with any well-formed input', () => {
-  it('throw nothing, come to an end, use limited memory, rest only when they may, and answer every read', () => {
+  it('throw nothing, come to an end, use limited memory, rest only when they may, and answer every read', async () => {
     const rests = { leader: 0, follower: 0 }
     const idleTicks = fc.constantFrom(0, T)
     const recheckTicks = fc.constantFrom(400, 1e9)
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(anyInput, { maxLength: 60, size: 'max' }),
         idleTicks,
@@ -500,9 +500,9 @@ describe('the groups of one process with any well-formed input', () => {
     expect(Math.min(rests.leader, rests.follower), 'groups rest during these runs').toBeGreaterThan(200)
   })
 
-  it('send the same messages at the same times as separate cores, if they never rest', () => {
+  it('send the same messages at the same times as separate cores, if they never rest', async () => {
     let words = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(plainInput, { maxLength: 80, size: 'max' }), (inputs) => {
         const [one, other] = [new Subject(together({ idleTicks: Number.POSITIVE_INFINITY })), new Subject(new Apart())]
         for (const input of inputs) {

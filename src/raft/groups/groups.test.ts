@@ -595,7 +595,7 @@ describe('while groups rest', () => {
     // From here on only time and beats pass, until the recheck of b is almost due.
     const { groups } = processes.at('b')
     let due = 0
-    for (let passed = 0; passed < 180_000; ) {
+    for (let passed = 0; passed < 180_000;) {
       groups.receive({ type: 'beat', from: 'a', to: 'b', epoch: 1, electionTicks: T })
       const step = groups.ticksUntilDue()
       if (step < T) due++

@@ -12,8 +12,8 @@ const step = fc.oneof(
   { weight: 3, arbitrary: fc.record({ do: fc.constant('pop' as const), id: fc.constant(0), time: fc.constant(0) }) },
 )
 
-it('returns the item that is due first, and each item once, however often it is moved or removed', () => {
-  fc.assert(
+it('returns the item that is due first, and each item once, however often it is moved or removed', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
       const schedule = new Schedule<Item>()
       const items = Array.from({ length: 10 }, (_, id): Item => ({ id, ...unscheduled() }))

@@ -14,8 +14,7 @@ import type { GroupId, PeerMessage, RaftGroupsOptions } from './types.js'
 
 /** A message between two processes. */
 export type Letter =
-  | { readonly id: GroupId; readonly message: Message }
-  | { readonly id: null; readonly message: PeerMessage }
+  { readonly id: GroupId; readonly message: Message } | { readonly id: null; readonly message: PeerMessage }
 
 interface Queued {
   readonly id: GroupId

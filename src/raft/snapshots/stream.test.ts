@@ -108,9 +108,9 @@ describe('a leader that sends a snapshot', () => {
     expect(raft.ticksUntilDue()).toBe(timing.heartbeatTicks)
   })
 
-  it('never exceeds the window, whatever the follower answers', () => {
+  it('never exceeds the window, whatever the follower answers', async () => {
     const inputs = fc.array(fc.oneof(fc.nat(22), fc.constant('beat' as const)), { maxLength: 40 })
-    fc.assert(
+    await fc.assert(
       fc.property(inputs, (inputs) => {
         const raft = sender()
         for (const input of inputs) {
@@ -503,8 +503,8 @@ describe('a link that loses, repeats, reorders and damages messages', () => {
     }),
   })
 
-  it('delivers the exact bytes in the end, and never installs others', () => {
-    fc.assert(
+  it('delivers the exact bytes in the end, and never installs others', async () => {
+    await fc.assert(
       fc.property(stories, ({ size, inputs, ...limits }) => {
         const content = Uint8Array.from({ length: size }, (_, at) => 7 * at + size)
         const what = snapshotAt(id, voters, 0, content)

@@ -27,14 +27,7 @@ export class ActionRefusedError extends ComityError {
  * `unreadable` the page keeps its last state, and refuses to dispatch.
  */
 export type ReducerFault =
-  | 'async'
-  | 'mutation'
-  | 'no-state'
-  | 'random'
-  | 'bad-state'
-  | 'diverged'
-  | 'foreign-key'
-  | 'unreadable'
+  'async' | 'mutation' | 'no-state' | 'random' | 'bad-state' | 'diverged' | 'foreign-key' | 'unreadable'
 
 /** A fault of the app's `reduce`, or of the reducer's keys in the store. The message has the remedy. */
 export class ReducerError extends ComityError {

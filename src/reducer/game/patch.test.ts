@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { freeze, pack } from './data.js'
 import { patched, patchOf } from './patch.js'
@@ -14,8 +14,8 @@ const { state } = fc.letrec((self) => ({
   ),
 }))
 
-it('a patch leads from any state to any other, with the keys in their order', () => {
-  fc.assert(
+it('a patch leads from any state to any other, with the keys in their order', async () => {
+  await fc.assert(
     fc.property(state, state, (before, after) => {
       const patch = patchOf([before], [after]) as Uint8Array
       expect(pack(patched([before], patch, freeze([after], 'state').hash))).toEqual(pack([after]))

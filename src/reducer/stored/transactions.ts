@@ -88,7 +88,7 @@ export async function deleteGame<S, A>(
   id: string,
 ): Promise<number> {
   const prefix = prefixOf(engine.name)
-  for (let deletedAt = 0; ; ) {
+  for (let deletedAt = 0; ;) {
     const [mirror, list] = await Promise.all([readMirror(store, engine, ''), readList(store)])
     const { head, parts, batches, fault } = mirror
     const keys = [...parts.keys(), ...batches.keys()]

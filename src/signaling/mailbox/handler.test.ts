@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { listedBytesMax } from '../../shared/mailbox.js'
 import { type AnswerHead, headLine, mailboxContentType, mailboxQuery, type RequestHead } from '../mailbox-protocol.js'
@@ -104,7 +104,7 @@ describe('[X5] for any requests', () => {
   test('each room has what its own puts have left, however the bodies are cut', async () => {
     const steps = fc.array(fc.tuple(step, fc.constantFrom(undefined, undefined, 'trip')))
     await fc.assert(
-      fc.asyncProperty(steps, async (steps) => {
+      fc.property(steps, async (steps) => {
         const served = new Served()
         const model = new Map<string, Copy[]>()
         for (const [{ room, copy, replaced, pieceBytes }, token = room] of steps) {
@@ -145,7 +145,7 @@ describe('[X5] for any requests', () => {
         .map(([field, value]) => bodyOf({ ...head, [field]: value }, b)),
     )
     await fc.assert(
-      fc.asyncProperty(bodies, pieceBytes, origins, async (body, pieceBytes, origin) => {
+      fc.property(bodies, pieceBytes, origins, async (body, pieceBytes, origin) => {
         const served = new Served({ requests: 1, transferBytes: 1 })
         await served.put('trip', a)
         const put = vi.spyOn(served.store, 'put')
@@ -162,7 +162,7 @@ describe('[X5] for any requests', () => {
 
   test('puts at once stay within the limits together', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 8 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 8 }), async (steps) => {
         const served = new Served({ bytes: 350, copies: 2, addressBoxesPerDay: 3 })
         const results = await Promise.all(
           steps.map(({ room, copy, replaced }) => served.put(room, copy, replaced.slice(0, 1))),

@@ -39,8 +39,8 @@ describe('frames of a shared socket', () => {
     fc.record({ type: fc.constant('close' as const), code: fc.nat(4_999), reason: id }),
   )
 
-  it('reads what was written', () => {
-    fc.assert(
+  it('reads what was written', async () => {
+    await fc.assert(
       fc.property(stream, control, fc.uint8Array(), (stream, message, bytes) => {
         const text = writeStreamFrame(stream, writeControl(message)) as string
         const prefix = readStreamPrefix(text)
@@ -53,11 +53,11 @@ describe('frames of a shared socket', () => {
     )
   })
 
-  it('finds a valid stream and a body within any damaged frame', () => {
+  it('finds a valid stream and a body within any damaged frame', async () => {
     const frames = fc
       .tuple(stream, fc.oneof(control.map(writeControl), fc.uint8Array({ minLength: 1 })))
       .map(([stream, body]) => Buffer.from(writeStreamFrame(stream, body)))
-    fc.assert(
+    await fc.assert(
       fc.property(damaged(frames), (bytes) => {
         for (const frame of [bytes, textOf(bytes)]) {
           const { stream, bodyAt } = readStreamPrefix(frame)
@@ -97,18 +97,18 @@ describe('STUN', () => {
   const answer = (bytes: Uint8Array, sender = { address: '::1', port: 1 }): Buffer | null =>
     answerBinding(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), sender)
 
-  it('answers each whole request, and no cut one', () => {
-    fc.assert(
+  it('answers each whole request, and no cut one', async () => {
+    await fc.assert(
       fc.property(request, from, (bytes, sender) => answer(bytes, sender) !== null),
       runs,
     )
-    fc.assert(
+    await fc.assert(
       fc.property(cut(request), (bytes) => answer(bytes) === null),
       runs,
     )
   })
 
-  it('drops a changed request, or answers it with at most 24 bytes more', () => {
+  it('drops a changed request, or answers it with at most 24 bytes more', async () => {
     const check = (bytes: Uint8Array, sender: { address: string; port: number }): void => {
       const response = answer(bytes, sender)
       if (response === null) return
@@ -118,7 +118,7 @@ describe('STUN', () => {
         ...bytes.subarray(4, 20),
       ])
     }
-    fc.assert(fc.property(changed(request), from, check), runs)
+    await fc.assert(fc.property(changed(request), from, check), runs)
   })
 
   it('drops the largest datagram sooner than it answers a request', () => {
@@ -133,14 +133,14 @@ describe('tokens', () => {
   const allows = (token: string): unknown => authorize({ url: '/', headers: {}, token }, 'room')
   const token = createToken({ key, room: 'room', ttl: 86_400_000 })
 
-  it('refuses each changed or cut token', () => {
+  it('refuses each changed or cut token', async () => {
     expect(allows(token)).toBe(true)
     const letter = fc.constantFrom(...'AQgw09-_.=+/ \n')
     const retyped = fc
       .tuple(fc.nat(token.length), letter)
       .map(([at, typed]) => token.slice(0, at) + typed + token.slice(at + 1))
     const texts = fc.oneof(damaged(fc.constant(Buffer.from(token))).map(textOf), retyped)
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (text) => allows(text) === (text === token)),
       { numRuns: 5_000 },
     )
@@ -180,17 +180,17 @@ describe('messages', () => {
   ])('of %s', (_name, messages, parse) => {
     const frames = messages.map((message) => Buffer.from(JSON.stringify(message)))
 
-    it('are read whole, and refused when cut', () => {
-      fc.assert(
+    it('are read whole, and refused when cut', async () => {
+      await fc.assert(
         fc.property(messages, (message) => void expect(parse(JSON.stringify(message))).toEqual({ ok: true, message })),
       )
-      fc.assert(
+      await fc.assert(
         fc.property(cut(frames), (bytes) => !parse(textOf(bytes)).ok),
         runs,
       )
     })
 
-    it('are refused with a short reason when changed, or give no more than their text holds', () => {
+    it('are refused with a short reason when changed, or give no more than their text holds', async () => {
       const retyped = fc.tuple(messages, fc.nat(), fc.jsonValue()).map(([message, at, value]) => {
         const keys = Object.keys(message)
         return JSON.stringify({ ...message, [keys[at % keys.length] ?? '']: value })
@@ -203,7 +203,7 @@ describe('messages', () => {
           expect(parsed.reason.length).toBeLessThan(messageLengthMax)
         }
       }
-      fc.assert(fc.property(fc.oneof(changed(frames).map(textOf), retyped), check), runs)
+      await fc.assert(fc.property(fc.oneof(changed(frames).map(textOf), retyped), check), runs)
     })
 
     it.each([
@@ -227,9 +227,9 @@ describe('packets', () => {
   const lane = fc.constantFrom('control' as const, 'bulk' as const, 'goodbye' as const)
   const packets = fc.record({ peerId: id, lane, body: fc.uint8Array({ minLength: 1, maxLength: 40 }) })
 
-  it('are read as they were written', () => {
+  it('are read as they were written', async () => {
     const withMark = packets.map((packet) => ({ ...packet, peerId: `\uFEFF${packet.peerId}` }))
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(packets, withMark),
         (packet) => void expect(readPacket(writePacket(packet))).toEqual(packet),
@@ -238,28 +238,28 @@ describe('packets', () => {
     )
   })
 
-  it('are null when damaged, or say exactly what the frame says, without a copy of the body', () => {
+  it('are null when damaged, or say exactly what the frame says, without a copy of the body', async () => {
     const check = (frame: Uint8Array): void => {
       const packet = readPacket(frame)
       if (packet === null) return
       expect(packet.body.buffer).toBe(frame.buffer)
       expect(writePacket(packet)).toEqual(frame)
     }
-    fc.assert(fc.property(damaged(packets.map(writePacket)), check), runs)
+    await fc.assert(fc.property(damaged(packets.map(writePacket)), check), runs)
   })
 })
 
-it('a damaged entry of X-Forwarded-For is null, an IPv4 address or a /64', () => {
+it('a damaged entry of X-Forwarded-For is null, an IPv4 address or a /64', async () => {
   const entries = fc.oneof(
     fc.ipV4(),
     fc.ipV6(),
     fc.ipV6().map((address) => `[${address}%eth0]:443`),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(entries, (entry) => addressKey(entry) !== null),
     runs,
   )
   const check = (bytes: Uint8Array): boolean =>
     /^(null|[\d.]{7,15}|([\da-f]{1,4}:){4}:\/64)$/.test(String(addressKey(textOf(bytes))))
-  fc.assert(fc.property(damaged(entries.map((entry) => Buffer.from(entry))), check), runs)
+  await fc.assert(fc.property(damaged(entries.map((entry) => Buffer.from(entry))), check), runs)
 })

@@ -11,7 +11,7 @@ export function checkDeadlocks(world: World, machine: MachineState): void {
   const stuck = new Set(registered.flatMap(([, primitive]) => primitive.waits?.(machine) ?? []))
   const isGone = (node: string) => ![...stuck].some((wait) => wait.node === node)
   const granted = new Set<Wait>()
-  for (let before = -1; before !== granted.size; ) {
+  for (let before = -1; before !== granted.size;) {
     before = granted.size
     for (const wait of stuck) {
       if (wait.behind({ isGone, isGranted: (one) => granted.has(one) }).length > 0) continue

@@ -3,8 +3,8 @@
 type Schedule = (run: () => void) => unknown
 
 /**
- * A module of Node, also where Jest's jsdom hides Node's globals. Undefined in a browser, and before
- * Node 20.16. An `import` would keep bundlers from building this code for a browser.
+ * A module of Node, also where Jest's jsdom hides Node's globals. Undefined in a browser.
+ * An `import` would keep bundlers from building this code for a browser.
  */
 export function nodeModule<T>(name: string): T | undefined {
   const { process } = globalThis as { process?: { getBuiltinModule?(name: string): unknown } }

@@ -326,8 +326,8 @@ function lie(told: Operation, value: number | null, revision: number): Operation
 }
 
 describe('random histories', () => {
-  it('what was really executed is linearizable', () => {
-    fc.assert(
+  it('what was really executed is linearizable', async () => {
+    await fc.assert(
       fc.property(fc.array(plan, { maxLength: 40 }), (plans) => {
         expect(verdictOf(...execute(plans))).toBe(yes)
       }),
@@ -335,8 +335,8 @@ describe('random histories', () => {
     )
   })
 
-  it('a read of a value that was never written is not linearizable', () => {
-    fc.assert(
+  it('a read of a value that was never written is not linearizable', async () => {
+    await fc.assert(
       fc.property(fc.array(plan, { maxLength: 20 }), fc.nat(40), (plans, at) => {
         expect(verdictOf(...execute(plans), get([at, at + 5], 99))).toBe(no)
       }),
@@ -344,10 +344,10 @@ describe('random histories', () => {
     )
   })
 
-  it('with wrong answers, the verdict is that of the definition', () => {
+  it('with wrong answers, the verdict is that of the definition', async () => {
     const count = { linearizable: 0, 'not-linearizable': 0, undecided: 0 }
     const wrong = fc.array(fc.tuple(fc.nat(6), fc.option(fc.nat(3)), fc.nat(4)), { maxLength: 2 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(plan, { minLength: 2, maxLength: 7 }), wrong, (plans, answers) => {
         const history = execute(plans)
         for (const [at, value, revision] of answers) {

@@ -1,6 +1,5 @@
 /** The app's records in SQLite: documents, their members and invitations. A document's content is in its room. */
 import { randomUUID } from 'node:crypto'
-import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { Refusal } from './refusals.ts'
@@ -16,11 +15,6 @@ export interface DocumentRecord extends Entry {
 
 /** How long an invitation works, ms: a week, so that a forgotten mail does not stay a way in. */
 const invitationMs = 7 * 86_400_000
-
-// Before Node 22.14, better-sqlite3 13 crashes without a message.
-const sqliteVersion: string = createRequire(import.meta.url)('better-sqlite3/package.json').version
-if (Number(process.versions['napi']) < 10 && !sqliteVersion.startsWith('12.'))
-  throw new Error('This Node needs better-sqlite3 12. Run: npm install better-sqlite3@12 --ignore-scripts=false')
 
 export const database = new Database(join(dataFolder, 'app.sqlite'))
 database.exec(`

@@ -21,7 +21,7 @@ function readEnvFile(): NodeJS.Dict<string> {
   const text = existsSync('.env') ? readFileSync('.env', 'utf8') : ''
   // Windows PowerShell writes UTF-16, and some editors begin a file with a mark that `trim` removes.
   if (text.includes('\0')) throw new TypeError('.env: expected a file in UTF-8')
-  // Node 20 drops the setting after a line of spaces or an indented comment, and CR alone ends no line for it.
+  // CR alone ends no line for `parseEnv`.
   return parseEnv(text.trim().replace(/[\r\n]\s*/g, '\n'))
 }
 

@@ -161,7 +161,7 @@ async function callsAmong(
   const others = await Promise.all(pages.filter((page) => page !== follower).map(openReducer))
   const loops = others.map((other) =>
     other.evaluate(async (reducer) => {
-      for (reducer.isBusy = true; reducer.isBusy; ) await reducer.dispatch()
+      for (reducer.isBusy = true; reducer.isBusy;) await reducer.dispatch()
     }),
   )
   await row('a dispatch while four other pages dispatch', dispatch)

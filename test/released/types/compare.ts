@@ -13,7 +13,7 @@ import {
   SymbolFlags,
   type Type,
   TypeFlags,
-} from 'typescript/unstable/sync'
+} from 'typescript/sync'
 import type { Exports } from './declarations.js'
 
 /** Whether the program builds a value of the type, or reads one that it was given. A parameter turns one into the other. */

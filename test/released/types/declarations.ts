@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { API, type Checker, type Symbol as Name, SymbolFlags } from 'typescript/unstable/sync'
+import { API, type Checker, type Symbol as Name, SymbolFlags } from 'typescript/sync'
 import { root } from '../../../scripts/tree.js'
 import { checkOut, type Release } from '../builds.js'
 
@@ -59,7 +59,7 @@ export async function openDeclarations(folder: string, modules: readonly Entries
   const files = modules.flatMap((entries) => Object.values(entries))
   await writeFile(config, JSON.stringify({ extends: join(root, 'tsconfig.json'), include: [], files }))
   const api = new API({ cwd: folder })
-  const [project] = api.updateSnapshot({ openProjects: [config] }).getProjects()
+  const [project] = api.createSnapshot({ openProjects: [config] }).getProjects()
   if (!project) throw new Error(`the compiler has not opened ${config}`)
   const { checker, program } = project
   const exportsOfEntry = ([entry, path]: [string, string]): [string, Name][] => {

@@ -1,4 +1,4 @@
-/** A team's app with each release of npm and with pnpm, and on its way from the newest Node to Debian's. */
+/** A team's app with each release of npm and with pnpm, and on its way to a server. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import process from 'node:process'
@@ -10,31 +10,26 @@ import { inOffice } from '../team/office.js'
 import { createDocument, shows, signUp, write } from '../team/people.js'
 import { fromConda } from './conda.js'
 
-/** Debian 13 has 9.2.0. */
 const npms = {
-  9: 'npm9@npm:npm@9.2.0',
-  10: 'npm10@npm:npm@10.9.4',
   11: 'npm11@npm:npm@11.19.1',
   12: 'npm12@npm:npm@12.2.3',
 }
 type Npm = keyof typeof npms
 
 export const installers = {
-  'team-npm9': withNpm(22, 9),
-  'team-npm10': withNpm(22, 10),
-  'team-npm11': withNpm(24, 11),
-  'team-npm12': withNpm(26, 12),
+  'team-npm11': withNpm(11),
+  'team-npm12': withNpm(12),
   'team-pnpm10': withPnpm('10.34.10'),
   'team-pnpm12': withPnpm('12.31.0'),
-  'team-ship': { packages: [npms[9], npms[12]], check: shipToDebian },
+  'team-ship': { packages: [npms[11], npms[12]], check: ship },
 } satisfies Record<string, Tool>
 
 /** `npm ci` runs other scripts than the `npm install` of `create`. */
-function withNpm(node: number, npm: Npm): Tool {
+function withNpm(npm: Npm): Tool {
   return {
     packages: [npms[npm]],
     async check(project) {
-      const path = await barePath(project, node, npm)
+      const path = await barePath(project, npm)
       const app = await createApp(project, path)
       await shell(app, path, 'npm ci --no-audit && npm run build')
       await useApp(app, path)
@@ -47,7 +42,7 @@ function withPnpm(version: string): Tool {
     packages: [npms[12], `pnpm@${version}`],
     prepare: (project) => project.write('.npmrc', 'allow-scripts=pnpm\n'),
     async check(project) {
-      const path = await barePath(project, 26, 12)
+      const path = await barePath(project, 12)
       symlinkSync(join(project.folder, 'node_modules/.bin/pnpm'), join(path, 'pnpm'))
       const app = await createApp(project, path)
       rmSync(join(app, 'node_modules'), { recursive: true })
@@ -59,24 +54,20 @@ function withPnpm(version: string): Tool {
   }
 }
 
-async function shipToDebian(project: Project): Promise<void> {
-  const laptop = await barePath(project, 26, 12)
-  const server = withSystem(await barePath(project, 20, 9))
+async function ship(project: Project): Promise<void> {
+  const laptop = await barePath(project, 12)
+  const server = await barePath(project, 11)
   const app = await createApp(project, laptop)
-  await shell(app, laptop, 'npm run build')
-  await expect(useApp(app, server)).rejects.toThrow('needs better-sqlite3 12')
-
-  for (const folder of ['node_modules', 'dist']) rmSync(join(app, folder), { recursive: true })
+  rmSync(join(app, 'node_modules'), { recursive: true })
   const steps = /^ +(npm .*?npm run build)/ms.exec(readFileSync(join(root, 'docs/servers/ship.md'), 'utf8'))?.[1]
-  // Optimizing SQLite takes minutes.
-  await shell(app, server, `export CFLAGS=-O0 CXXFLAGS=-O0; ${steps}`)
+  await shell(app, server, String(steps))
   await useApp(app, server)
 }
 
 /** A folder for PATH that has Node, npm and a shell, and neither Python nor a compiler. */
-async function barePath(project: Project, node: number, npm: Npm): Promise<string> {
+async function barePath(project: Project, npm: Npm): Promise<string> {
   const path = mkdtempSync(join(project.folder, 'bin-'))
-  symlinkSync(join(await fromConda(project, `nodejs=${node}`), 'node'), join(path, 'node'))
+  symlinkSync(join(await fromConda(project, 'nodejs=26'), 'node'), join(path, 'node'))
   symlinkSync(join(project.folder, `node_modules/npm${npm}/bin/npm-cli.js`), join(path, 'npm'))
   symlinkSync('/bin/sh', join(path, 'sh'))
   return path

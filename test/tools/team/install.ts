@@ -5,16 +5,12 @@ import { root } from '../../../scripts/tree.js'
 import { copyTree, removeTree } from '../../../src/command/trees.js'
 import { pack } from '../pack.js'
 import type { Project } from '../project.js'
-import { cacheSqlite, useCachedSqlite } from './sqlite-cache.js'
 
 /** Runs `comity create --team` from the installed package, with the app's packages from npm. Returns the app's folder. */
 export async function createApp(project: Project): Promise<string> {
   await project.install((await pack(project.folder)).tarball)
-  useCachedSqlite()
   await project.run(project.own('comity'), 'create', 'team', '--team')
-  const app = join(project.folder, 'team')
-  await cacheSqlite(app)
-  return app
+  return join(project.folder, 'team')
 }
 
 /** Overwrites the sources and the copy of Comity in an app that is installed already. Returns `app`. */

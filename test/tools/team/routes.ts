@@ -125,7 +125,7 @@ async function photos({ app, data, cy, path }: Scene): Promise<void> {
   for (const file of readdirSync(folder)) await expectPictureAlone(app, readFileSync(join(folder, file)))
   // This header of a frame claims 12,288 by 12,288 pixels.
   const huge = await phonePhoto(app)
-  huge.write('30003000', huge.lastIndexOf('ffc00011', undefined, 'hex') + 5, 'hex')
+  huge.write('30003000', huge.lastIndexOf('ffc00011', 'hex') + 5, 'hex')
   await refused(cy.post(`${path}/photos`, { data: huge }), 413, 'too-large')
 
   const { plain, upload } = await screenRecording(app)

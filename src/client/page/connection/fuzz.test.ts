@@ -230,7 +230,7 @@ const steps = fc.array(
 )
 
 it('[S8][S9] after any faults, the page holds what it believes to hold, and what it released is free', async () => {
-  const play = fc.asyncProperty(steps, async (steps) => {
+  const play = fc.property(steps, async (steps) => {
     const world = new World()
     for (const { run } of steps) {
       await run(world)

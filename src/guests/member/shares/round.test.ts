@@ -83,7 +83,7 @@ function change(value: unknown, { target, how, key, part }: Edit): void {
   else Object.defineProperty(object, key, { value: added, enumerable: true, configurable: true, writable: true })
 }
 
-it('[U7] a copy has the content and the size of its value, whichever copy it is made from', () => {
+it('[U7] a copy has the content and the size of its value, whichever copy it is made from', async () => {
   const property = fc.property(story, ([values, edits]) => {
     const value = structuredClone(values)
     let copy: Copy
@@ -96,10 +96,10 @@ it('[U7] a copy has the content and the size of its value, whichever copy it is 
       }
     }
   })
-  fc.assert(property, { numRuns: 100 })
+  await fc.assert(property, { numRuns: 100 })
 })
 
-it('[U7] a guest is sent the same bytes as if it were alone, also if the source and `view` change objects in place', () => {
+it('[U7] a guest is sent the same bytes as if it were alone, also if the source and `view` change objects in place', async () => {
   const property = fc.property(story, ([values, edits]) => {
     const value = structuredClone(values)
     const scratch = Object.freeze({ hand: { card: '' } })
@@ -121,7 +121,7 @@ it('[U7] a guest is sent the same bytes as if it were alone, also if the source 
       }
     }
   })
-  fc.assert(property, { numRuns: 100 })
+  await fc.assert(property, { numRuns: 100 })
 })
 
 type Note = { id: number; text: string }

@@ -98,7 +98,7 @@ class Places {
     // No recursion, since each item of a long text may build on the one before.
     const chain: Y.Item[] = []
     let place: Place | null = null
-    for (let next: Y.ID | null = id; next; ) {
+    for (let next: Y.ID | null = id; next;) {
       const item = itemAt(this.#news, next)
       if (!item || this.#found.has(item)) {
         place = item ? (this.#found.get(item) ?? null) : this.#inDocument(next)
@@ -148,7 +148,7 @@ function isItem(struct: Struct): struct is Y.Item {
 
 function itemAt(clients: ReadonlyMap<number, readonly Struct[]>, { client, clock }: Y.ID): Y.Item | null {
   const structs = clients.get(client) ?? []
-  for (let [low, high] = [0, structs.length]; low < high; ) {
+  for (let [low, high] = [0, structs.length]; low < high;) {
     const middle = (low + high) >> 1
     const struct = structs[middle] as Struct
     if (clock < struct.id.clock) high = middle
