@@ -8,14 +8,12 @@ import { expect, it, onTestFinished } from 'vitest'
 import { root } from '../scripts/tree.js'
 
 it.each([
-  { command: 'ci', ignoresScripts: false, hasBuild: false, builds: false },
-  { command: 'install', ignoresScripts: false, hasBuild: false, builds: true },
-  { command: 'install', ignoresScripts: false, hasBuild: true, builds: false },
-  { command: 'pack', ignoresScripts: false, hasBuild: true, builds: true },
-  { command: 'pack', ignoresScripts: true, hasBuild: true, builds: false },
-  { command: 'pack', ignoresScripts: true, hasBuild: false, builds: true },
-  { command: 'publish', ignoresScripts: true, hasBuild: true, builds: true },
-])('prepare builds only when the command needs it: %j', ({ command, ignoresScripts, hasBuild, builds }) => {
+  { command: 'ci', hasBuild: false, builds: false },
+  { command: 'install', hasBuild: false, builds: true },
+  { command: 'install', hasBuild: true, builds: false },
+  { command: 'pack', hasBuild: true, builds: true },
+  { command: 'publish', hasBuild: true, builds: true },
+])('prepare builds only when the command needs it: %j', ({ command, hasBuild, builds }) => {
   const folder = mkdtempSync(join(tmpdir(), 'comity-prepare-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   const script = join(folder, 'scripts/prepare.mjs')
@@ -24,6 +22,6 @@ it.each([
   writeFileSync(join(folder, 'scripts/run.mjs'), 'process.stdout.write(process.argv[2])')
   mkdirSync(join(folder, 'dist'))
   if (hasBuild) writeFileSync(join(folder, 'dist/index.js'), '')
-  const env = { ...process.env, npm_command: command, npm_config_ignore_scripts: ignoresScripts ? 'true' : '' }
+  const env = { ...process.env, npm_command: command }
   expect(execFileSync(process.execPath, [script], { env, encoding: 'utf8' })).toBe(builds ? 'scripts/build.ts' : '')
 })

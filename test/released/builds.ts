@@ -1,7 +1,7 @@
 /** Builds earlier releases from the repository's history, each with its own build script and the packages that are installed now. */
 import { execFile, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { cp, mkdtemp, realpath, rename, rm, symlink } from 'node:fs/promises'
+import { cp, mkdtemp, readFile, realpath, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
@@ -87,6 +87,9 @@ async function buildInto(dist: string, release: Release): Promise<void> {
   try {
     await checkOut(release, folder)
     await symlink(join(root, 'node_modules'), join(folder, 'node_modules'), 'junction')
+    // A release does not fit the types of later packages.
+    const config = join(folder, 'tsconfig.build.json')
+    await writeFile(config, (await readFile(config, 'utf8')).replace('"compilerOptions": {', '$& "noCheck": true,'))
     await run(process.execPath, ['scripts/run.mjs', 'scripts/build.ts', '--unchecked'], { cwd: folder })
     await cp(join(folder, 'dist'), partial, { recursive: true })
     // Two processes can take over the lock of a killed one at once.
