@@ -7,7 +7,7 @@ import { chromium, expect as eager, type Page } from '@playwright/test'
 import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
 import { killGroup, npmCommand } from '../../scripts/processes.js'
 import { root } from '../../scripts/tree.js'
-import { plainEnvironment } from './project.js'
+import { plainEnvironment, unlockVite } from './project.js'
 
 /** How long a step may take, ms: a development server's first page on a busy machine. */
 const timeout = 120_000
@@ -45,13 +45,17 @@ export async function atDesk(folder: string, work: (desk: Desk) => Promise<void>
   const start: Desk['start'] = async (...args) => {
     const env = { ...plainEnvironment(), XDG_STATE_HOME: join(folder, '.state') }
     const child = spawn(...npmCommand(args), { cwd: folder, env, detached: true })
-    defer(() => killGroup(child))
+    const stop = (): void => {
+      killGroup(child)
+      unlockVite(folder)
+    }
+    defer(stop)
     let text = ''
     for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (chunk) => (text += chunk))
     const output = (): string => stripVTControlCharacters(text)
     const address = /\w+:\/\/127\.0\.0\.1:\d+\/?/
     await expect.poll(output).toMatch(address)
-    return { url: address.exec(output())?.[0] ?? '', output, stop: () => killGroup(child) }
+    return { url: address.exec(output())?.[0] ?? '', output, stop }
   }
   try {
     await work({ a: await open(), b: await open(), start, defer })

@@ -138,6 +138,7 @@ export class Project {
 
   async stopServers(): Promise<void> {
     for (const stop of this.#stops.splice(0)) await stop()
+    unlockVite(this.folder)
   }
 
   async remove(): Promise<void> {
@@ -198,6 +199,11 @@ async function stopped(child: ChildProcess): Promise<void> {
     child.once('close', () => resolve())
     killGroup(child)
   })
+}
+
+/** A killed Vite leaves its lock, and the next one refuses to start until the system has reaped that process. */
+export function unlockVite(folder: string): void {
+  rmSync(join(folder, 'node_modules/.vite/lock'), { recursive: true, force: true })
 }
 
 async function closed(server: Server): Promise<void> {
