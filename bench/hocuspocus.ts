@@ -6,11 +6,11 @@ import { pathToFileURL } from 'node:url'
 import type { Awareness } from 'y-protocols/awareness'
 import type { Doc } from 'yjs'
 
-export const hocuspocusVersion = '4.8.0'
+export const hocuspocusVersion = '4.11.0'
 const dependencies = {
   '@hocuspocus/server': hocuspocusVersion,
-  '@hocuspocus/provider': '4.8.0',
-  '@hocuspocus/extension-sqlite': '4.7.0',
+  '@hocuspocus/provider': hocuspocusVersion,
+  '@hocuspocus/extension-sqlite': hocuspocusVersion,
 }
 
 /** What the benchmark uses of those packages. */

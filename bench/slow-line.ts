@@ -137,5 +137,6 @@ export class SlowLine {
 }
 
 async function reach(time: number): Promise<void> {
-  if (time > clock()) await sleep(time - clock())
+  const left = time - clock()
+  if (left > 0) await sleep(left)
 }

@@ -17,7 +17,7 @@ export function linksIn(tokens: readonly Token[]): Link[] {
     .flatMap(({ children }) => children ?? [])
     .flatMap((token) => {
       const attribute = token.type === 'image' ? 'src' : 'href'
-      const link = token.attrGet(attribute)
+      const link = token.attrGet(attribute)?.toString()
       return link && !/^([a-z]+:|\/\/|#)/i.test(link) ? [{ token, attribute, link }] : []
     })
 }
