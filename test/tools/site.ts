@@ -117,7 +117,9 @@ async function checkLinks(page: Page, url: string): Promise<void> {
     )
     for (const id of ids) targets.add(`${url}${file}#${id}`)
     for (const address of addresses.filter((one) => !one.startsWith('data:'))) {
-      links.push({ file, target: decodeURI(new URL(address, url + file).href).replace(/\/(#|$)/, '/index.html$1') })
+      // A static host ignores the query.
+      const { href } = Object.assign(new URL(address, url + file), { search: '' })
+      links.push({ file, target: decodeURI(href).replace(/\/(#|$)/, '/index.html$1') })
     }
   }
   expect(links.map(({ target }) => target)).toContain(`${url}repository/SECURITY.html`)
