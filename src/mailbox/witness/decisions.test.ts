@@ -3,7 +3,7 @@ import { everyNth } from '../../../test/thorough.js'
 import { editKey } from '../../client/store/edit.js'
 import type { Room, Waiting } from '../../index.js'
 import { replicate } from '../../reducer/index.js'
-import { MailboxError } from '../index.js'
+import { MailboxError, mailbox } from '../index.js'
 import { planTrip, TestStorage } from '../test-trip.js'
 
 const slot = { start: 0, end: 10 }
@@ -285,5 +285,32 @@ describe('[X13] no decision on a room that may be old', () => {
     storage.before = () => Promise.reject(new MailboxError('no-mailbox', 'no mailboxes here'))
     const { enter, done } = await planTrip(storage)
     expect(await done(wins.number((await enter('ann')).room))).toBe(1)
+  })
+})
+
+describe("[X10] a visit's own fork is not the app's `recover()`", () => {
+  /** Around the second in which her visit probes for him. */
+  const instants = Array.from({ length: 10 }, (_, i) => 2_800 + 200 * i)
+  const cases = [300, 600].flatMap((his) => instants.map((ms) => [his, ms] as const))
+  it.each(cases)('he falls silent after %i ms, she is offline %i ms later, and gets no number', async (his, ms) => {
+    const { enter, doubles, network, secret, until } = await planTrip()
+    const [ann, ben] = [await enter('ann'), await enter('ben')]
+    await until(() => ann.room.members.current.filter(({ role }) => role === 'voter').length === 2)
+    await ann.set('title', 'Porto')
+    await ann.saved()
+    for (const { page } of [ann, ben]) page.crash()
+    await network.advance(60_000)
+    const open = (user: string) =>
+      network.page(user).join('trip', { secret, signaling: '/signal', user, mailbox: mailbox('/signal') })
+    const [hers] = [follow(open('ann')), follow(open('ben'))]
+    await network.advance(his)
+    doubles.setLine('ben', 'silent')
+    await network.advance(ms)
+    doubles.setLine('ann', 'offline')
+    await until(() => hers.value)
+    void follow((hers.value as Room).store.set('note', 'offline'))
+    const number = follow(wins.number(hers.value as Room))
+    await network.advance(10_000)
+    expect(number).toEqual({ isSettled: false })
   })
 })
