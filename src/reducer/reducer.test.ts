@@ -301,6 +301,9 @@ describe('checkpoints', () => {
     await oneByOne(ada.game, Array(70).fill(1))
     const keys = await run(ada.room.store.entries('reducer/game/'))
     await run(ada.room.store.transact({ then: keys.map(({ key }) => ({ delete: key })) }))
+    // An action belongs to the game that its page shows, which can be a moment behind the store's answer.
+    await network.settle()
+    expect(ada.game.current).toBe(0)
     await run(ada.game.dispatch(5))
     await network.settle()
     expect([ada.game.current, ben.game.current]).toEqual([5, 5])
