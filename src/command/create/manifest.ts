@@ -55,7 +55,6 @@ const plain = {
 const react = {
   scripts: plain.scripts,
   packages: [...plain.packages, 'react', 'react-dom'],
-  // Release 6 of the plugin has an optional peer that npm cannot always place beside the Babel 7 of vite-plugin-pwa.
   tools: [...plain.tools, '@types/react', '@types/react-dom', '@vitejs/plugin-react'],
 }
 
