@@ -31,12 +31,22 @@ function findTests(pattern: RegExp): string[] {
 
 /** Tests that replace modules or spy on their exports, which only Vitest's own runner allows. */
 const mocking = findTests(/\bvi\.(mock|resetModules)\(|import \* as (\w+) from '\..*vi\.spyOn\(\2,/s)
-/** Tests that replace globals, or run in jsdom. They share nothing with others, which may have loaded the real ones. */
+/**
+ * Tests that replace globals which a module may keep. They share nothing with others, which may have loaded the real ones.
+ * A new process has to optimize the simulator again, which takes seconds. So `reportError`, which each call looks up,
+ * and the windows of `planVisits`, which end with their test, need none.
+ */
 const isolated = [
-  ...findTests(/\b(vi\.stubGlobal|useQuickTime|planVisits)\(|@vitest-environment/),
+  ...findTests(/^(?!.*\bplanVisits\().*\bvi\.stubGlobal\((?!'reportError')|\buseQuickTime\(/s),
+  // The files of one worker share jsdom's page.
+  ...findTests(/@vitest-environment.*\bdocument\.body\b/s),
+  // A full collection of garbage takes seconds in a worker that has run hundreds of files.
+  'src/client/variables/collected.test.ts',
   'test/released/stored-app.test.ts',
   'test/released/stored-passes.test.ts',
 ]
+
+const inJsdom = findTests(/@vitest-environment jsdom/).map((file) => normalizePath(join(root, file)))
 
 /** The settings of a project in which Node loads `src`, except for tests and their helpers: see `test/native.ts`. */
 const native = {
@@ -59,10 +69,15 @@ const cores = availableParallelism()
  */
 const unitWorkers = part === 'main' ? cores : cores + 1
 
-/** Vitest starts the largest files first. The team's file is small and takes longest, so it would end up running alone. */
-class TeamFirst extends BaseSequencer {
+/** Vitest starts the largest files first. These are small and take longest, so one would end up running alone. */
+const longFiles =
+  /\/(package\/(team|cloudflare|cards|gaps|git)|simulation\/(simulation|planted|days\/days-\d)|node\/heap)\.test\.ts$/
+
+class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => (moduleId.endsWith('/package/team.test.ts') ? 0 : 1)
+    // The files in jsdom follow each other, since a change of the environment ends a worker.
+    const rank = ({ moduleId }: TestSpecification): number =>
+      longFiles.test(moduleId) ? 0 : inJsdom.includes(moduleId) ? 1 : 2
     return (await super.sort(files)).sort((a, b) => rank(a) - rank(b))
   }
 }
@@ -75,10 +90,12 @@ export default defineConfig({
     sharedViteServer: false,
     // The simulator makes many short-lived objects. With four times Node 20's young generation, fewer of them get copied.
     execArgv: ['--max-semi-space-size=64'],
-    sequence: { sequencer: TeamFirst },
+    sequence: { sequencer: LongFirst },
     // A list, so that a project adds to it. A project's string would replace a string.
     setupFiles: ['test/seed.ts'],
     hookTimeout: testTimeout,
+    // On a busy machine a socket or a disk can need more than the default of one second.
+    expect: { poll: { timeout: 30_000 } },
     // Each project adds its own to these.
     exclude: [...configDefaults.exclude, ...filesOutside(part)],
     projects: [
@@ -105,6 +122,7 @@ export default defineConfig({
         extends: true,
         resolve: { alias: entryAliases },
         test: {
+          ...native,
           name: 'notes',
           include: [
             'test/examples/*.test.{ts,tsx}',
@@ -125,8 +143,8 @@ export default defineConfig({
           globalSetup: 'test/package/setup.ts',
           testTimeout,
           hookTimeout: testTimeout,
-          // Each file runs browsers. Vitest wants a group of its own for another number of workers.
-          maxWorkers: cores,
+          // A browser often waits for a lease or a server. Vitest wants a group of its own for another number of workers.
+          maxWorkers: cores + 1,
           sequence: { groupOrder: 1 },
         },
       },

@@ -1,16 +1,13 @@
 /** The small apps of `apps/`: each is built by Vite from the package, served gzipped, and visited with an empty cache. */
-import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join, relative } from 'node:path'
-import process from 'node:process'
-import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import type { Browser, BrowserContext } from '@playwright/test'
 import { build, normalizePath } from 'vite'
-import { isBuilt } from '../scripts/build-stamp.js'
+import { buildPackage } from '../scripts/built-library.js'
 import { root } from '../scripts/tree.js'
 import type { LineOptions } from './slow-line.js'
 import { clock, within } from './waiting.js'
@@ -59,17 +56,6 @@ export interface Visit {
   /** Reloads the page with its cache and storage. Resolves with the ms from that navigation until the goal. */
   reload(): Promise<number>
   close(): Promise<void>
-}
-
-let built: Promise<unknown> | undefined
-
-/** Builds `dist`, unless it is the build of the present sources. */
-export async function buildPackage(): Promise<void> {
-  if (!isBuilt(root))
-    built ??= promisify(execFile)(process.execPath, ['scripts/run.mjs', 'scripts/build.ts', '--unchecked'], {
-      cwd: root,
-    })
-  await built
 }
 
 /** Builds `apps/NAME.ts` below that folder with Vite's defaults, and serves it on a free port. `packages` has the folders of further imports. */

@@ -52,6 +52,7 @@ const coreNames = [
   'mailbox-cost',
   'mailbox-changes',
   'versions',
+  'records',
   'guests',
   'returning',
   'guest-game',
@@ -66,15 +67,17 @@ const coreNames = [
 export type CoreName = (typeof coreNames)[number]
 
 const visitCases = ['10kb', '100kb', '1mb', 'plain', 'sending'] as const
-const changeCases = ['paper', 'tasks', 'wiki', 'album', 'hocuspocus', 'photos', 'records', 'people', 'clock'] as const
+const changeCases = ['paper', 'tasks', 'wiki', 'album', 'hocuspocus', 'photos', 'busy-list', 'people', 'clock'] as const
 const returnCases = ['2kb', '2mb'] as const
-const caseNames = [...visitCases, ...changeCases, ...returnCases] as const
+const firstCases = ['invited', 'known', 'large', 'breaking', 'virtual', 'slowed'] as const
+const caseNames = [...visitCases, ...changeCases, ...returnCases, ...firstCases] as const
 export type CaseName = (typeof caseNames)[number]
 /** A part runs all its cases unless some are named. A case selects its part. */
 const casesOf: Partial<Record<CoreName, readonly CaseName[]>> = {
   mailbox: visitCases,
   'mailbox-changes': changeCases,
   return: returnCases,
+  'first-visit': firstCases,
 }
 
 const names = [...coreNames, ...placeNames, ...sectionNames, ...caseNames] as const

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { join as joinPath } from 'node:path'
 import { type Browser, chromium, type Page } from '@playwright/test'
 import { chromiumArgs, ensureChromium } from '../scripts/chromium.js'
-import { root } from '../scripts/tree.js'
+import { resolveFlag, root } from '../scripts/tree.js'
 import { createSecret, join } from '../src/node/index.js'
 import { createSignalingServer } from '../src/signaling/index.js'
 import { openApp } from './apps.js'
@@ -23,7 +23,7 @@ const answerPause = 1_000
 const patience = 180_000
 
 export class Clients {
-  readonly child: ChildProcess = fork(joinPath(root, 'scripts/run.mjs'), [joinPath(root, 'bench/audience-clients.ts')])
+  readonly child: ChildProcess = fork(joinPath(root, 'bench/audience-clients.ts'), { execArgv: [resolveFlag] })
   readonly started: Promise<unknown> = once(this.child, 'message')
 
   /** One order at a time. */

@@ -42,6 +42,7 @@ import { openPlace, type Place } from './place.js'
 import { writePlots } from './plot.js'
 import { benchPouring } from './pouring.js'
 import { benchRaft } from './raft.js'
+import { benchRecords } from './records.js'
 import { benchReducer } from './reducer.js'
 import { benchRejoin } from './rejoin.js'
 import { benchReload } from './reload.js'
@@ -87,6 +88,7 @@ async function main(args: BenchArguments): Promise<void> {
       'return',
       'traffic',
       'reload',
+      'records',
       'mailbox',
       'guests',
       'returning',
@@ -130,8 +132,9 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('meeting')) add(await benchMeeting(args.rounds, args.seconds))
     if (args.cores.includes('download')) add(await benchDownload(folder))
     if (args.cores.includes('cold-start')) add(await benchColdStart(folder, args.rounds))
-    if (args.cores.includes('first-visit')) add(await benchFirstVisit(folder, args.rounds))
+    if (args.cores.includes('first-visit')) add(await benchFirstVisit(folder, args))
     if (args.cores.includes('return')) add(await benchReturn(folder, args))
+    if (args.cores.includes('records')) add(await benchRecords(args.rounds))
     if (args.cores.includes('reload')) add(await benchReload(folder, args.rounds))
     if (args.cores.includes('mailbox')) add(await benchMailbox(folder, args))
     if (args.cores.includes('mailbox-changes')) add(await benchMailboxChanges(folder, args.cases))

@@ -1,6 +1,8 @@
 /** What the starter uses of Cloudflare's quotas, on local workerd. `cloudflare-closed.ts` measures it. */
+
 import { join } from 'node:path'
 import { runClosed, whyNoNamespace } from '../scripts/namespace.js'
+import { resolveFlag } from '../scripts/tree.js'
 import { createApp } from '../test/cloudflare/app.js'
 import { build } from '../test/tools/pack.js'
 import { Project } from '../test/tools/project.js'
@@ -14,7 +16,7 @@ export async function benchCloudflare(seconds: number): Promise<Part> {
   await build()
   const maker = new Project()
   try {
-    const args = ['scripts/run.mjs', 'bench/cloudflare-closed.ts', String(seconds), join(maker.folder, 'tables.json')]
+    const args = [resolveFlag, 'bench/cloudflare-closed.ts', String(seconds), join(maker.folder, 'tables.json')]
     const code = await runClosed(args, await createApp(maker))
     if (code !== 0) return { ...part, problems: [`the measurement ended with the code ${code}`] }
     return { ...part, tables: JSON.parse(maker.read('tables.json')) }

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { type BrowserContext, chromium } from '@playwright/test'
 import { chromiumArgs, ensureChromium } from '../scripts/chromium.js'
-import { root } from '../scripts/tree.js'
+import { resolveFlag, root } from '../scripts/tree.js'
 import { neighboursMax } from '../src/shared/room-size.js'
 import { createSignalingServer } from '../src/signaling/index.js'
 import { crowdFigures, type Figures } from './crowd-figures.js'
@@ -26,7 +26,7 @@ const idleWatched = 5_000
 const patience = 90_000
 
 class PeerProcess {
-  readonly child: ChildProcess = fork(join(root, 'scripts/run.mjs'), [join(root, 'bench/crowd-peers.ts')])
+  readonly child: ChildProcess = fork(join(root, 'bench/crowd-peers.ts'), { execArgv: [resolveFlag] })
   readonly started: Promise<unknown> = once(this.child, 'message')
 
   /** One order at a time. */

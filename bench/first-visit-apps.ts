@@ -1,14 +1,15 @@
 /** Builds the apps of `first-visit.ts` and `return.ts` as a user does: by Vite's command, from the package. */
 import { execFile } from 'node:child_process'
-import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
+import { buildPackage } from '../scripts/built-library.js'
 import { root } from '../scripts/tree.js'
-import { copyTree } from '../src/command/trees.js'
-import { buildPackage } from './apps.js'
 
 const page = '<!doctype html><meta charset="utf-8"><link rel="icon" href="data:,"><script type="module" src="main.ts">'
+const config = `import { comity } from 'comity/vite'
+export default { plugins: [comity()], resolve: { dedupe: ['yjs'] } }`
 
 /** Builds `apps/NAME.ts`, which imports the `others` of that folder. Resolves with the build's folder. */
 export function buildSmallApp(
@@ -23,13 +24,13 @@ export function buildSmallApp(
   copyFileSync(join(root, `bench/apps/${name}.ts`), join(project, 'main.ts'))
   for (const other of others) copyFileSync(join(root, `bench/apps/${other}.ts`), join(project, `${other}.ts`))
   writeFileSync(join(project, 'index.html'), `${page}</script>`)
-  writeFileSync(join(project, 'vite.config.ts'), "export default { resolve: { dedupe: ['yjs'] } }")
+  writeFileSync(join(project, 'vite.config.ts'), config)
   return build(project)
 }
 
 /** Builds the plain starter. Resolves with the build's folder. */
 export function buildStarter(project: string): Promise<string> {
-  for (const part of ['common', 'plain']) copyTree(join(root, 'starter', part), project)
+  for (const part of ['common', 'plain']) cpSync(join(root, 'starter', part), project, { recursive: true })
   writeFileSync(join(project, '.env.production'), 'VITE_SIGNALING=/signal')
   return build(project)
 }

@@ -1,139 +1,191 @@
-/** An invited person with an empty cache and a slow phone waits for a room's first text. */
+/** An invited person with a slow phone waits for a room's first text. */
 import { once } from 'node:events'
 import { mkdtempSync, readdirSync, statSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { type Browser, type BrowserContext, chromium, type Page } from '@playwright/test'
+import { chromium } from '@playwright/test'
 import { chromiumArgs, ensureChromium } from '../scripts/chromium.js'
 import { type Certificate, keptCertificate } from '../src/command/serve/certificate.js'
 import { serveFiles } from '../src/command/serve/files.js'
 import { createSignalingServer } from '../src/signaling/index.js'
-import { enterAs, statusOf } from '../test/package/bar.js'
 import { phoneLine } from './apps.js'
+import type { BenchArguments, CaseName } from './arguments.js'
 import { buildSmallApp, buildStarter } from './first-visit-apps.js'
+import { type Arrival, arrive, type Goal, type Phone, type Story } from './first-visitor.js'
 import { hocuspocusVersion } from './hocuspocus.js'
 import type { Part, Row } from './result.js'
-import { rerouteWebRtc } from './rtc-line.js'
 import { median } from './samples.js'
 import { hocuspocusFolder, hocuspocusSide } from './serving-sides.js'
-import { SlowLine } from './slow-line.js'
-import { reasonOf, until, within } from './waiting.js'
+import { hasVirtualTime } from './virtual-time.js'
+import { reasonOf, until } from './waiting.js'
 import { openWebHost, trustFlag } from './web-host.js'
 
 /** How many times slower the page's thread runs: Lighthouse's figure for a phone. */
 const slowdown = 4
-/** The longest wait for a visit or for a host's brotli, ms: ten times what they take on a quiet machine. */
+/** The longest wait for a host's brotli, ms: ten times what it takes on a quiet machine. */
 const patience = 60_000
-const text = 'Ship it on Friday'
+/** Round trips are counted on a line without a limit of bytes. A page's timers fit into one of its trips. */
+const countingLine = { bitsPerSecond: Number.POSITIVE_INFINITY, roundTrip: 300 }
 
-interface Setup {
+export interface Setup extends Story {
   readonly label: string
-  /** The folder of the build. */
-  readonly dist: string
-  readonly isStarter?: boolean
-  /** If true, her inviter stays. */
-  readonly hasFriend?: boolean
-  /** If true, the host sends no brotli. */
-  readonly isGzip?: boolean
-  /** If true, the browser speaks plain HTTP/1.1, as with `comity serve --http`. */
-  readonly isPlain?: boolean
-  /** The address of a server that is not Comity's. */
-  readonly server?: string
+  readonly group: CaseName
+  /** Default: that of `phoneLine`. */
+  readonly bitsPerSecond?: number
   /** The label of the setup that this one is compared with, and the aim as a multiple of its time. */
   readonly beside?: readonly [label: string, aim?: number]
 }
 
-/** The times are ms since the navigation. */
-interface Arrival {
-  /** The app's script has drawn something. */
-  readonly started: number
-  /** The field for her name shows. 0 in an app that asks for none. */
-  readonly asked: number
-  readonly shown: number
-  /** The field takes typing. */
-  readonly editable: number
-  /** Of the scripts that have come until the text shows, compressed. */
-  readonly bytes: number
+interface Host {
+  /** The folder of the build. */
+  readonly dist: string
+  /** If true, the host sends no brotli. */
+  readonly isGzip?: boolean
+  /** The address of a server that is not Comity's. */
+  readonly server?: string
+}
+
+interface Series extends Setup {
+  readonly url: string
+  counted?: Arrival
+  virtual?: Arrival
+  readonly slowed: Arrival[]
 }
 
 export type Closers = (() => unknown)[]
 
-/** Each setup has `rounds` visits, and they take turns. `folder` takes the apps and the servers' data. */
-export async function benchFirstVisit(folder: string, rounds: number): Promise<Part> {
+type Other = readonly [label: string, app: string, aim?: number, more?: Partial<Story>]
+
+/** The setup of Hocuspocus, and those that are compared with it. */
+function beside(group: CaseName, name: string, common: Partial<Setup>, ...others: Other[]): Setup[] {
+  const app = common.knows === 'room' ? 'first-hocuspocus-stored' : 'first-hocuspocus'
+  const theirs = { group, bytes: 2_000, ...common, label: `Hocuspocus${name}`, app }
+  const ours = ([label, app, aim, more]: Other): Setup => ({
+    ...{ ...theirs, ...more, label: label + name, app },
+    beside: aim ? [theirs.label, aim] : [theirs.label],
+  })
+  return [theirs, ...others.map(ours)]
+}
+
+export const setups: readonly Setup[] = [
+  ...beside(
+    'invited',
+    '',
+    {},
+    ['store', 'first-store', 0.75],
+    ['store beside a friend', 'first-store', 0.75, { hasFriend: true }],
+    ['bound form', 'first-form', 0.75],
+    ["README's sample", 'first-sample', 0.75],
+    ['Yjs text', 'first-yjs', 0.85],
+    ['variable', 'first-variable', 0.85],
+    ['game', 'first-game', 0.85],
+    ['roomsOf', 'first-list', 0.85],
+    ['plain starter', 'starter'],
+  ),
+  ...beside('known', ', another room', { knows: 'app' }, ['store', 'first-store']),
+  ...beside('known', ', a return', { knows: 'room' }, ['store', 'first-store', 0.75]),
+  ...beside('known', ', a return to 2 MB', { knows: 'room', bytes: 2_000_000 }, ['store', 'first-store', 1]),
+  ...beside('large', ', 100 KB', { bytes: 100_000 }, ['store', 'first-store']),
+  ...beside('large', ', 2 MB', { bytes: 2_000_000 }, ['store', 'first-store']),
+  ...beside(
+    'breaking',
+    ', 100 KB at 24 KB/s with breaks',
+    { bytes: 100_000, bitsPerSecond: 192_000, breaksEvery: 15_000 },
+    ['store', 'first-store'],
+  ),
+]
+
+/** The `virtual` case has two visits for each setup, and `slowed` a third of `rounds`. `folder` takes the apps and the servers' data. */
+export async function benchFirstVisit(
+  folder: string,
+  { rounds, cases }: Pick<BenchArguments, 'rounds' | 'cases'>,
+  all: readonly Setup[] = setups,
+): Promise<Part> {
   const data = (): string => mkdtempSync(join(folder, 'first-visit-'))
+  const named = all.filter(({ group }) => cases.includes(group))
+  const isOn = (mode: CaseName, other: CaseName): boolean => cases.includes(mode) || !cases.includes(other)
   const certificate = await keptCertificate(join(data(), 'certificate.pem'), [], console.warn)
-  const [closers, problems]: [Closers, string[]] = [[], []]
-  const series: (Setup & { url: string; arrivals: Arrival[] })[] = []
+  const [closers, problems, series]: [Closers, string[], Series[]] = [[], [], []]
   try {
     const hocuspocus = await (await hocuspocusSide(folder, data())).start()
     closers.push(hocuspocus.stop)
-    for (const setup of await buildSetups(data, hocuspocusFolder(folder), hocuspocus.url))
-      series.push({ ...setup, url: await publish(setup, certificate, data(), closers), arrivals: [] })
+    const serve = async (app: string): Promise<string> => {
+      const packages = app.includes('hocuspocus') ? hocuspocusFolder(folder) : undefined
+      const dist = await (app === 'starter'
+        ? buildStarter(data())
+        : buildSmallApp(data(), app, packages, ['first-page', 'first-room']))
+      return publish({ dist, ...(packages && { server: hocuspocus.url }) }, certificate, data(), closers)
+    }
+    for (const setup of named.length > 0 ? named : all)
+      series.push({
+        ...setup,
+        url: series.find(({ app }) => app === setup.app)?.url ?? (await serve(setup.app)),
+        slowed: [],
+      })
     const args = [...chromiumArgs, trustFlag(certificate)]
     const browser = await chromium.launch({ executablePath: ensureChromium().path, args })
     closers.push(() => browser.close())
-    for (let round = 0; round < rounds; round++)
-      for (const { label, url, isStarter = false, hasFriend = false, arrivals } of series) {
-        const inviter = await browser.newContext({ serviceWorkers: 'block' })
-        try {
-          const page = await invite(inviter, url, isStarter)
-          const link = page.url()
-          if (!hasFriend) await page.goto('about:blank').then(() => inviter.close())
-          arrivals.push(await visit(browser, link))
-        } catch (error) {
-          problems.push(`${label}: ${reasonOf(error)}`)
-        } finally {
-          await inviter.close()
-        }
-      }
+    const visit = (one: Series, more?: Partial<Phone>): Promise<Arrival> =>
+      arrive(browser, one.url, one, {
+        ...phoneLine,
+        bitsPerSecond: one.bitsPerSecond ?? phoneLine.bitsPerSecond,
+        ...more,
+      }).catch((error) => {
+        problems.push(`${one.label}: ${reasonOf(error)}`)
+        return {}
+      })
+    for (const one of hasVirtualTime && isOn('virtual', 'slowed') ? series : []) {
+      if (!one.breaksEvery) one.counted = await visit(one, countingLine)
+      one.virtual = await visit(one)
+    }
+    for (let round = 0; round < rounds / 3 && isOn('slowed', 'virtual'); round++)
+      for (const one of series) one.slowed.push(await visit(one, { slowdown }))
   } finally {
     for (const close of closers.reverse()) await close()
   }
-  const samplesOf = (label: string, key: keyof Arrival): number[] =>
-    series.find((one) => one.label === label)?.arrivals.map((arrival) => arrival[key]) ?? []
-  const rows = series.map(
-    ({ label, beside }): Row => ({
-      id: label,
-      label,
-      samples: samplesOf(label, 'shown'),
-      ...(beside && { limit: { formula: beside[0], ms: median(samplesOf(beside[0], 'shown')) } }),
-      ...(beside?.[1] && { aim: { timesLimit: beside[1] } }),
-    }),
-  )
-  const keys = ['started', 'asked', 'shown', 'editable', 'bytes'] as const
-  const medians = series.map(({ label }) => [label, ...keys.map((key) => median(samplesOf(label, key)).toFixed(0))])
+  const head = ['in virtual time', 'round trips', 'KB', 'ms', 'times Hocuspocus']
   return {
     id: 'first-visit',
     title: `A first visit until the first text: 1.6 Mbit/s, 150 ms, a page that is ${slowdown} times slower`,
-    rows,
-    tables: [
-      {
-        head: ['p50', 'script runs, ms', 'question, ms', 'text, ms', 'field, ms', 'bytes until the text'],
-        rows: medians,
-      },
-    ],
+    rows: series.flatMap((one) => rowsOf(one, series)),
+    tables: [{ head, rows: series.flatMap((one) => virtualRowsOf(one, series)) }],
     notes: [`Hocuspocus is ${hocuspocusVersion}`],
     problems,
   }
 }
 
-async function buildSetups(data: () => string, packages: string, server: string): Promise<Setup[]> {
-  const theirs = await buildSmallApp(data(), 'first-hocuspocus', packages)
-  const store = await buildSmallApp(data(), 'first-store')
-  return [
-    { label: 'Hocuspocus', dist: theirs, server },
-    { label: 'store', dist: store, beside: ['Hocuspocus', 1.75] },
-    { label: 'store, beside a friend', dist: store, hasFriend: true, beside: ['Hocuspocus'] },
-    { label: 'store, gzip', dist: store, isGzip: true, beside: ['Hocuspocus'] },
-    { label: 'store, http', dist: store, isPlain: true },
-    { label: 'starter', dist: await buildStarter(data()), isStarter: true },
-  ]
+const goals: readonly Goal[] = ['question', 'text', 'lock']
+const labelOf = ({ label }: Setup, goal: Goal): string => (goal === 'text' ? label : `${label}: ${goal}`)
+const theirsOf = ({ beside }: Setup, series: readonly Series[]) => series.find(({ label }) => label === beside?.[0])
+
+function rowsOf(one: Series, series: readonly Series[]): Row[] {
+  const samplesOf = ({ slowed }: Series, goal: Goal): number[] => slowed.flatMap((arrival) => arrival[goal]?.ms ?? [])
+  return goals.flatMap((goal) => {
+    const [label, samples, theirs] = [
+      labelOf(one, goal),
+      samplesOf(one, goal),
+      goal !== 'lock' && theirsOf(one, series),
+    ]
+    const limit = theirs && { limit: { formula: theirs.label, ms: median(samplesOf(theirs, 'text')) } }
+    const aim = theirs && one.beside?.[1] && { aim: { timesLimit: one.beside[1] } }
+    return samples.length > 0 ? { id: label, label, samples, ...limit, ...aim } : []
+  })
+}
+
+function virtualRowsOf(one: Series, series: readonly Series[]): string[][] {
+  return goals.flatMap((goal) => {
+    const [counted, timed, theirs] = [one.counted?.[goal], one.virtual?.[goal], theirsOf(one, series)?.virtual?.text]
+    if (!timed) return []
+    const trips = counted ? String(Math.floor(counted.ms / countingLine.roundTrip + 0.05)) : ''
+    const times = theirs && goal !== 'lock' ? (timed.ms / theirs.ms).toFixed(2) : ''
+    return [[labelOf(one, goal), trips, (timed.bytes / 1_000).toFixed(0), timed.ms.toFixed(0), times]]
+  })
 }
 
 /** Serves a build as `comity serve` does. Resolves with its address when the host has made its brotli. */
 export async function publish(
-  setup: Omit<Setup, 'label'>,
+  setup: Host,
   certificate: Certificate,
   directory: string,
   closers: Closers,
@@ -153,67 +205,7 @@ export async function publish(
     const ask = () => fetch(url + path, { method: 'HEAD', headers: { 'accept-encoding': 'br' } })
     await until(`brotli for ${path}`, async () => (await ask()).headers.get('content-encoding'), patience)
   }
-  if (setup.isPlain) return url
   const host = await openWebHost(certificate, url, setup.server ?? url)
   closers.push(host.close)
   return host.url
-}
-
-/** Makes a room with the text, and resolves with its page. */
-async function invite(context: BrowserContext, url: string, isStarter: boolean): Promise<Page> {
-  await rerouteWebRtc(context)
-  const page = await context.newPage()
-  await page.goto(`${url}#new`)
-  if (isStarter) await enterAs(page, 'Ann')
-  const whenSaved = (): Promise<unknown> =>
-    isStarter
-      ? statusOf(page).getByText('Saved', { exact: true }).waitFor()
-      : page.waitForFunction((text) => document.title === 'saved' && document.body.innerText.includes(text), text)
-  if (isStarter) await whenSaved()
-  const sent = isStarter && page.waitForResponse(/comity-mailbox/)
-  await Promise.all([sent, page.getByLabel('Note', { exact: true }).fill(text)])
-  await whenSaved()
-  return page
-}
-
-async function visit(browser: Browser, link: string): Promise<Arrival> {
-  const [context, line] = [await browser.newContext(), new SlowLine({ ...phoneLine, hasHandshake: true })]
-  try {
-    await rerouteWebRtc(context, line)
-    const page = await context.newPage()
-    const arrived = new Promise<Arrival>((resolve, reject) => {
-      page.on('console', (message) => message.text().startsWith('{"started"') && resolve(JSON.parse(message.text())))
-      page.on('pageerror', reject)
-    })
-    await page.addInitScript(watch, text)
-    await (await context.newCDPSession(page)).send('Emulation.setCPUThrottlingRate', { rate: slowdown })
-    const opened = page.goto(await line.to(link), { waitUntil: 'commit' })
-    return (await within(patience, 'the first text', Promise.all([arrived, opened])))[0]
-  } finally {
-    await context.close()
-    line.close()
-  }
-}
-
-/** Runs in the visitor's page. It answers the starter's question for a name at once, and logs the `Arrival`. */
-function watch(text: string): void {
-  let [started, shown, editable, bytes, asked] = [0, 0, 0, 0, 0]
-  const timer = setInterval(() => {
-    const bar = document.querySelector('[data-comity-bar]')?.shadowRoot
-    const name = bar?.querySelector<HTMLInputElement>('[autocomplete=nickname]')
-    if (name && !asked) {
-      asked = performance.now()
-      Object.assign(name, { value: 'Ben' }).form?.requestSubmit()
-    }
-    if (document.querySelector('h1, input, [data-comity-bar]')) started ||= performance.now()
-    if (document.querySelector('[aria-label=Note]')) editable ||= performance.now()
-    if (!shown && document.body?.textContent?.includes(text)) {
-      shown = performance.now()
-      for (const entry of performance.getEntriesByType('resource') as PerformanceResourceTiming[])
-        if (entry.name.endsWith('.js')) bytes += entry.encodedBodySize
-    }
-    if (!shown || !editable) return
-    clearInterval(timer)
-    console.log(JSON.stringify({ started, asked, shown, editable, bytes }))
-  }, 10)
 }

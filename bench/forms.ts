@@ -1,5 +1,5 @@
 /**
- * `node scripts/run.mjs bench/forms.ts [CONTROLS...]` prints the CPU time of a page's main thread for binding a form, and for a letter.
+ * `node --import ./scripts/resolve.ts bench/forms.ts [CONTROLS...]` prints the CPU time of a page's main thread for binding a form, and for a letter.
  * Two browser contexts show the form, and one types. The thread's own time hardly depends on the machine's load.
  */
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -2,7 +2,7 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { root } from '../scripts/tree.js'
+import { resolveFlag, root } from '../scripts/tree.js'
 import type { Usage } from './usage.js'
 
 export interface KeeperProcess {
@@ -16,8 +16,7 @@ export async function startKeeperProcess(
   program = 'keeper-server.ts',
   ...more: string[]
 ): Promise<KeeperProcess> {
-  const args = [join(root, 'bench', program), directory, ...more]
-  const child = fork(join(root, 'scripts/run.mjs'), args, { execArgv: ['--expose-gc'] })
+  const child = fork(join(root, 'bench', program), [directory, ...more], { execArgv: [resolveFlag, '--expose-gc'] })
   const exited = once(child, 'exit')
   const next = async (): Promise<Usage> => {
     const usage = await Promise.race([once(child, 'message'), exited.then(() => null)])

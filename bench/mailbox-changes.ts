@@ -58,7 +58,7 @@ export async function benchMailboxChanges(folder: string, cases: readonly CaseNa
     rows.push(...(await compare('the same, five at once', (box) => measurePhotos(box, 5))))
     add(['photos at a newcomer', 'KB up', 'seconds'], rows)
   }
-  if (cases.includes('records')) add(['a minute, CPU ms', 'puts', 'KB up'], await compare('40,000 tasks', measureCpu))
+  if (cases.includes('busy-list')) add(['a minute, CPU ms', 'puts', 'KB up'], await compare('40,000 tasks', measureCpu))
   if (cases.includes('people'))
     add(['puts a minute', 'KB up', 'most copies', 'refusals'], await compare('30 own documents', measurePeople))
   if (cases.includes('clock')) add(['puts a minute', 'KB up'], await compare('a clock alone', measureClock))

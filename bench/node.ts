@@ -2,7 +2,7 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { root } from '../scripts/tree.js'
+import { resolveFlag, root } from '../scripts/tree.js'
 import { createSignalingServer } from '../src/signaling/index.js'
 import type { Order, Signal } from './node-peer.js'
 import type { Limit, Part } from './result.js'
@@ -14,7 +14,7 @@ const samplesEach = 20
 const warmUp = 3
 
 class Peer {
-  readonly child: ChildProcess = fork(join(root, 'scripts/run.mjs'), [join(root, 'bench/node-peer.ts')])
+  readonly child: ChildProcess = fork(join(root, 'bench/node-peer.ts'), { execArgv: [resolveFlag] })
 
   ask<T>(order: Order): Promise<T> {
     return new Promise((resolve, reject) => {

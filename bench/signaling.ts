@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { WebSocket } from 'ws'
 import { findRedis, LocalRedis } from '../scripts/redis.js'
-import { root } from '../scripts/tree.js'
+import { resolveFlag, root } from '../scripts/tree.js'
 import { pingMs } from '../src/signaling/client/dial-times.js'
 import { type ClientMessage, signalingVersion } from '../src/signaling/protocol.js'
 import type { Part, Row } from './result.js'
@@ -51,8 +51,7 @@ class Load {
   async start(): Promise<void> {
     if (this.#setup === 'redis') this.#redis = await LocalRedis.start()
     for (const kind of this.#redis ? [this.#redis.url, this.#redis.url] : [this.#setup]) {
-      const args = [join(root, 'bench/signaling-process.ts'), kind]
-      const child = fork(join(root, 'scripts/run.mjs'), args, { execArgv: ['--expose-gc'] })
+      const child = fork(join(root, 'bench/signaling-process.ts'), [kind], { execArgv: [resolveFlag, '--expose-gc'] })
       this.#children.push(child)
       this.#urls.push((await once(child, 'message', bounded()))[0])
     }

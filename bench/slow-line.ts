@@ -19,9 +19,16 @@ export interface LineOptions {
   readonly hasHandshake?: boolean
 }
 
+export interface LineTime {
+  /** ms. */
+  now(): number
+  /** Resolves at that time of `now`. */
+  reach(time: number): Promise<void>
+}
+
 /** One direction of the line. */
 interface Direction {
-  /** When it has sent all packets that it has taken, by `clock()`. */
+  /** When it has sent all packets that it has taken, by the line's time. */
   freeAt: number
 }
 
@@ -34,9 +41,28 @@ export class SlowLine {
   readonly #udpSockets = new Set<UdpSocket>()
   /** The UDP packets that the line has taken, in both directions. */
   datagrams = 0
+  /** The bytes that the line has delivered to the browser. */
+  received = 0
+  #time: LineTime = { now: clock, reach }
+  #ondial: ((at: number) => void) | undefined
 
   constructor(options: LineOptions) {
     this.#options = options
+  }
+
+  get time(): LineTime {
+    return this.#time
+  }
+
+  /** Set it while the line carries nothing. */
+  set time(time: LineTime) {
+    this.#time = time
+    this.#up.freeAt = this.#down.freeAt = 0
+  }
+
+  /** Resolves with the time at which the next connection begins. */
+  nextDial(): Promise<number> {
+    return new Promise((resolve) => (this.#ondial = resolve))
   }
 
   /** The time from the sending of so many bytes until their arrival, on a line that carries nothing else, ms. */
@@ -49,8 +75,9 @@ export class SlowLine {
     const address = new URL(url)
     const port = Number(address.port)
     const server = createServer({ noDelay: true }, (near) => {
+      this.#ondial?.(this.#time.now())
       const far = connect({ host: '127.0.0.1', port, noDelay: true })
-      this.#carry(near, far, this.#up, this.#options.hasHandshake ? clock() + this.#options.roundTrip : 0)
+      this.#carry(near, far, this.#up, this.#options.hasHandshake ? this.#time.now() + this.#options.roundTrip : 0)
       this.#carry(far, near, this.#down)
     })
     this.#servers.push(server)
@@ -100,38 +127,42 @@ export class SlowLine {
 
   #carryUdp(packet: Buffer, socket: UdpSocket, port: number, direction: Direction): void {
     this.datagrams += 1
-    direction.freeAt = Math.max(direction.freeAt, clock()) + this.#sendingTime(packet.length)
-    void reach(direction.freeAt + this.#options.roundTrip / 2).then(() => {
+    direction.freeAt = Math.max(direction.freeAt, this.#time.now()) + this.#sendingTime(packet.length)
+    void this.#time.reach(direction.freeAt + this.#options.roundTrip / 2).then(() => {
+      if (direction === this.#down) this.received += packet.length
       if (this.#udpSockets.has(socket)) socket.send(packet, port, '127.0.0.1')
     })
   }
 
-  /** No byte leaves before `opensAt`, by `clock()`. */
+  /** No byte leaves before `opensAt`, by the line's time. */
   #carry(from: Socket, to: Socket, direction: Direction, opensAt = 0): void {
-    let sent = reach(opensAt)
+    let sent = this.#time.reach(opensAt)
     let delivered = Promise.resolve()
     const deliver = (at: number, act: () => void): void => {
-      delivered = delivered.then(() => reach(at)).then(act)
+      delivered = delivered.then(() => this.#time.reach(at)).then(act)
     }
     const send = async (bytes: Buffer, cameAt: number): Promise<void> => {
       for (let offset = 0; offset < bytes.length && !to.destroyed; offset += packetBytes) {
         const packet = bytes.subarray(offset, offset + packetBytes)
         // Not from the present time: the line catches up after a late timer.
         direction.freeAt = Math.max(direction.freeAt, cameAt) + this.#sendingTime(packet.length)
-        deliver(direction.freeAt + this.#options.roundTrip / 2, () => to.write(packet))
-        await reach(direction.freeAt)
+        deliver(direction.freeAt + this.#options.roundTrip / 2, () => {
+          if (direction === this.#down && !to.destroyed) this.received += packet.length
+          to.write(packet)
+        })
+        await this.#time.reach(direction.freeAt)
       }
     }
     this.#sockets.add(from)
     from.on('data', (bytes: Buffer) => {
-      const cameAt = Math.max(clock(), opensAt)
+      const cameAt = Math.max(this.#time.now(), opensAt)
       sent = sent.then(() => send(bytes, cameAt))
     })
     // `close` follows.
     from.on('error', () => {})
     from.on('close', () => {
       this.#sockets.delete(from)
-      void sent.then(() => deliver(clock() + this.#options.roundTrip / 2, () => to.end()))
+      void sent.then(() => deliver(this.#time.now() + this.#options.roundTrip / 2, () => to.end()))
     })
   }
 }

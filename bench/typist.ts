@@ -1,5 +1,5 @@
 /**
- * `node scripts/run.mjs bench/typist.ts [KEYS]` prints what versions cost a typist in a room of so many keys, default
+ * `node --import ./scripts/resolve.ts bench/typist.ts [KEYS]` prints what versions cost a typist in a room of so many keys, default
  * 5,000. Two browsers type side by side, so that the machine's load is the same for both.
  */
 import { mkdtempSync, rmSync } from 'node:fs'

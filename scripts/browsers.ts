@@ -13,6 +13,8 @@ import { findFirefox } from './firefox.js'
 import { findHeadlessShell } from './headless-shell.js'
 import { noMosquitto, provideMosquitto } from './mosquitto.js'
 import { whyNoNamespace } from './namespace.js'
+import { noNginx, provideNginx } from './nginx.js'
+import { findPython, noPython } from './python.js'
 import { findRedis, noRedis, redisPackages } from './redis.js'
 import { root } from './tree.js'
 import { findWebKit, webkitPackages } from './webkit.js'
@@ -44,6 +46,12 @@ if (!isChromiumOnly && chosenPart() !== 'main') {
   const mosquitto = await provideMosquitto()
   if (mosquitto) console.log(`mosquitto at ${mosquitto}`)
   else console.warn(noMosquitto)
+
+  const nginx = await provideNginx()
+  if (nginx) console.log(`nginx at ${nginx}`)
+  else console.warn(noNginx)
+
+  if (!(await provide(findPython, ['python3']))) console.warn(noPython)
 
   const hasNamespace = await provide(() => (whyNoNamespace() ? null : true), ['iproute2'])
   if (!hasNamespace) console.warn(`NO WORKERD: its tests are skipped, since ${whyNoNamespace()}`)

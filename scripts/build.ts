@@ -5,17 +5,17 @@
  * a checked one unless `--unchecked` is given too.
  */
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { gzipSync } from 'node:zlib'
 import { build, type Metafile } from 'esbuild'
-import { removeTree } from '../src/command/trees.js'
 import { beginStamp, isBuilt } from './build-stamp.js'
 import { writeCopies } from './copies.js'
 import { writeInlined } from './inlined.js'
 import { mayLoadInPage } from './layers.js'
 import { licensesOf } from './licenses.js'
+import { withLock } from './lock.js'
 import { writeModules } from './modules.js'
 import { writeSimplePeer } from './simple-peer-bundle.js'
 import { slim } from './slim.js'
@@ -31,20 +31,23 @@ interface Size {
 }
 
 const kind = process.argv.includes('--unchecked') ? 'unchecked' : 'checked'
-if (process.argv.includes('--if-stale') && isBuilt(root, kind)) process.exit()
-const stamp = beginStamp(root, kind)
-removeTree(dist)
-compile()
-writeModules(dist)
-writeCopies(dist)
-referToDisposables()
-writeBytesForOlderCompilers()
-const worker = await writeWorker()
-await writeSimplePeer(dist)
-await writeInlined(dist)
-await slim(dist)
-if (kind === 'checked') await checkParts(worker)
-stamp()
+// Two programs that need `dist` may start at once.
+await withLock(join(root, 'node_modules/.cache/comity/build.lock'), async () => {
+  if (process.argv.includes('--if-stale') && isBuilt(root, kind)) return
+  const stamp = beginStamp(root, kind)
+  rmSync(dist, { recursive: true, force: true })
+  compile()
+  writeModules(dist)
+  writeCopies(dist)
+  referToDisposables()
+  writeBytesForOlderCompilers()
+  const worker = await writeWorker()
+  await writeSimplePeer(dist)
+  await writeInlined(dist)
+  await slim(dist)
+  if (kind === 'checked') await checkParts(worker)
+  stamp()
+})
 
 async function checkParts(worker: string): Promise<void> {
   const sizes = [...(await pageSizes()), sizeOf('worker', worker)]
@@ -87,7 +90,7 @@ function referToDisposables(): void {
 }
 
 async function writeWorker(): Promise<string> {
-  const { code, map, sources, inputs } = await bundleWorker({ minify: true, ships: true })
+  const { code, map, sources, inputs } = await bundleWorker({ minify: true, hasMap: true })
   if (map === undefined) fail('the worker has no source map')
   const ofPage = inputs.find((input) => /\/node_modules\/simple-peer\/|\/src\/client\//.test(input))
   if (ofPage !== undefined) fail(`the worker holds ${ofPage}, which needs a page`)

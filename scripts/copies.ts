@@ -14,14 +14,19 @@ export function writeCopies(dist: string): void {
   // The page's entry has these too.
   const network = ['network', 'early-network', 'topology'].map((name) => `client/page/network/${name}.js`)
   copy(dist, network, ['client/page/waiting/unkept.js', 'shared/keeper.js', 'shared/registry-name.js'])
-  const unsent = ['life', 'places', 'read-unsent', 'reducer-copy', 'unsent-marks'].map((name) => `shared/${name}.js`)
+  const unsent = ['life', 'page-database', 'places', 'read-unsent', 'reducer-copy', 'unsent-marks'].map(
+    (name) => `shared/${name}.js`,
+  )
   copy(dist, ['client/page/unsent-work.js'], unsent)
+  const yjs = ['join-updates', 'yjs-revert', 'yjs-tree', 'yjs-update'].map((name) => `shared/${name}.js`)
+  copy(dist, ['shared/yjs-refill.js'], [...yjs, 'raft/snapshots/checksum.js'], 'refill')
   // The network chunk has these too.
-  copy(dist, ['network/signal-seal.js'], ['network/limits.js'])
+  copy(dist, ['network/signal-seal.js'], ['network/limits.js', 'shared/base64.js'])
   copy(dist, ['mailbox/sending/company.js', 'mailbox/copies/seal.js'], ['shared/shape.js'], 'mailbox')
-  const witness = ['mailbox/witness/witness.js', 'mailbox/witness/line-test.js']
+  const witness = ['witness', 'line-test', 'server-goodbye'].map((name) => `mailbox/witness/${name}.js`)
   copy(dist, witness, ['signaling/client/dial-times.js', 'signaling/transport/direct.js'], 'mailbox')
-  copy(dist, ['network/mesh-signal.js'], ['shared/hex.js'], 'network')
+  const texts = ['shared/base64.js', 'shared/hex.js', 'shared/random-text.js']
+  copy(dist, ['network/mesh-signal.js', 'client/page/network/early-network.js'], texts, 'network')
   copy(dist, transport, [
     'shared/hex.js',
     'shared/shape.js',

@@ -1,6 +1,6 @@
 /** Installs the browsers and the Redis of the tests from Debian's packages. */
 import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -54,6 +54,22 @@ export async function installPackages(packages: readonly string[], apt: Apt = sy
   }
   if (error !== null) apt.log(error)
   return error === null
+}
+
+/** Installs the libraries of a package, and unpacks the package itself into `folder`, so that it starts no service. */
+export async function unpackPackage(name: string, folder: string): Promise<void> {
+  mkdirSync(folder, { recursive: true })
+  const download = (): boolean => spawnSync('apt-get', ['download', name], { cwd: folder }).status === 0
+  // Without the package lists, or with old ones, the first try fails.
+  if (!download()) {
+    await runWhenFree(systemApt, ['update'])
+    if (!download()) return
+  }
+  const { stdout } = spawnSync('apt-cache', ['depends', name], { encoding: 'utf8', env: { LC_ALL: 'C' } })
+  const libraries = [...(stdout ?? '').matchAll(/^ +Depends: (z?lib\S+)$/gm)].flatMap(([, library]) => library ?? [])
+  await installPackages(['--no-upgrade', ...libraries])
+  for (const file of readdirSync(folder))
+    if (file.endsWith('.deb')) spawnSync('dpkg', ['-x', file, '.'], { cwd: folder })
 }
 
 /** Apt's own option, `DPkg::Lock::Timeout`, does not cover the locks of the lists and of the downloads. */

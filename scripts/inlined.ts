@@ -18,13 +18,19 @@ const versions = 'app/versions/earlier-versions.js'
  * chunk, which costs each app with `openRoom` 5 KB. It shares only the errors.
  */
 const inlined = {
-  browser: [versions, 'mailbox/copies/fflate.js', 'reducer/game/sha256.js', 'signaling/transport/sha256.js'],
+  browser: [
+    versions,
+    'mailbox/copies/fflate.js',
+    'reducer/game/sha256.js',
+    'shared/diff.js',
+    'signaling/transport/sha256.js',
+  ],
   node: ['command/serve/send.js'],
 } as const
 
 const notice = '/*! Bundled packages: comity/dist/THIRD-PARTY-LICENSES.txt */'
-/** A package in CommonJS requires Node's own modules. The brackets keep `run.mjs` from replacing the address. */
-const ownRequire = "import { createRequire } from 'node:module'\nconst require = createRequire(import.meta['url'])"
+/** A package in CommonJS requires Node's own modules. */
+const ownRequire = "import { createRequire } from 'node:module'\nconst require = createRequire(import.meta.url)"
 
 /** The modules with the classes of errors. An app compares those classes, so a copy would not do. */
 const errors = ['client/errors.js', 'client/comity-error.js', 'mailbox/error.js']

@@ -21,7 +21,7 @@ const excused: readonly RegExp[] = [
   // The manual names this limit: only a description that cannot be packed is compressed.
   /^src\/pairing\/code\.ts (CompressionStream|DecompressionStream|\.pipeThrough)$/,
   // It came with `adoptedStyleSheets`, which is tested for.
-  /^src\/app\/bar\/\S* \.replaceSync$/,
+  /^src\/(app\/bar|records)\/\S* \.replaceSync$/,
   // Only types name these. `endWithBlock` tests for them.
   /^src\/\S* Symbol\.(asyncD|d)ispose$/,
   // A method of Yjs.

@@ -1,8 +1,7 @@
 /** Finds the MQTT broker for the recipe's test. Debian's package would start a service, so it is only unpacked. */
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { canInstallPackages, installPackages } from './debian.js'
+import { canInstallPackages, unpackPackage } from './debian.js'
 import { root } from './tree.js'
 
 export const noMosquitto =
@@ -19,17 +18,6 @@ export function findMosquitto(): string | null {
 
 /** Installs the libraries that the broker needs, and unpacks the broker below `node_modules`. */
 export async function provideMosquitto(): Promise<string | null> {
-  if (findMosquitto() || !canInstallPackages()) return findMosquitto()
-  // This also fetches the lists of packages if they are missing.
-  if (!(await installPackages(['libmosquitto1']))) return null
-  const { stdout } = spawnSync('apt-cache', ['depends', 'mosquitto'], { encoding: 'utf8', env: { LC_ALL: 'C' } })
-  await installPackages([
-    '--no-upgrade',
-    ...[...(stdout ?? '').matchAll(/^ +Depends: (lib\S+)$/gm)].flatMap(([, name]) => name ?? []),
-  ])
-  mkdirSync(folder, { recursive: true })
-  spawnSync('apt-get', ['download', 'mosquitto'], { cwd: folder })
-  for (const file of readdirSync(folder))
-    if (file.endsWith('.deb')) spawnSync('dpkg', ['-x', file, '.'], { cwd: folder })
+  if (!findMosquitto() && canInstallPackages()) await unpackPackage('mosquitto', folder)
   return findMosquitto()
 }

@@ -27,7 +27,7 @@ function hasBuildTools() {
 
 if (needsBuild(process.env.npm_command)) {
   if (hasBuildTools()) {
-    const build = ['scripts/run.mjs', 'scripts/build.ts', '--unchecked']
+    const build = ['--import=./scripts/resolve.ts', 'scripts/build.ts', '--unchecked']
     process.exitCode = spawnSync(process.execPath, build, { cwd: root, stdio: 'inherit' }).status ?? 1
   } else {
     console.error(

@@ -1,4 +1,4 @@
-/** `node scripts/run.mjs scripts/readme-picture.ts` runs README's first sample in two browsers, and writes `docs/form.png`. */
+/** `node --import ./scripts/resolve.ts scripts/readme-picture.ts` runs README's first sample in two browsers, and writes `docs/form.png`. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 /**
  * `src/network/simple-peer.ts` as one module that imports nothing: simple-peer's own `index.js`, with small stand-ins for
- * its polyfills of Node. The build writes it to `dist/`; the plugins give the same code to the tests and the demo.
+ * its polyfills of Node. The build writes it to `dist/`; the plugin gives the same code to the tests and the demo.
  */
 import { createHash } from 'node:crypto'
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -100,7 +100,7 @@ export async function bundleSimplePeer(): Promise<SimplePeerBundle> {
 export async function cacheSimplePeer(): Promise<string> {
   const { code } = await bundleSimplePeer()
   const cache = join(root, 'node_modules/.cache/comity')
-  const file = join(cache, `simple-peer-${createHash('sha256').update(code).digest('hex')}.js`)
+  const file = join(cache, `simple-peer-${createHash('sha256').update(code).digest('hex')}.mjs`)
   mkdirSync(cache, { recursive: true })
   if (!existsSync(file)) writeFileSync(file, code)
   return file
@@ -113,15 +113,6 @@ export async function writeSimplePeer(dist: string): Promise<void> {
   writeFileSync(join(dist, 'network/simple-peer.js'), notice + code)
   const heading = '\nnetwork/simple-peer.js contains code of the packages below.\n\n'
   appendFileSync(join(dist, 'THIRD-PARTY-LICENSES.txt'), heading + licensesOf(inputs))
-}
-
-export const simplePeerInEsbuild: BundlePlugin = {
-  name: 'comity-simple-peer',
-  setup({ onLoad }) {
-    onLoad({ filter: /simple-peer\.ts$/ }, async ({ path }) =>
-      normalizePath(path) === source ? { contents: (await bundleSimplePeer()).code, loader: 'js' } : null,
-    )
-  },
 }
 
 export const simplePeerInVite: Plugin = {

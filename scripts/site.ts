@@ -1,30 +1,13 @@
 /** Pages built as a user would build them, and served as files: no development server on the way. */
-import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join, resolve } from 'node:path'
-import { build, type Plugin } from 'esbuild'
-import { simplePeerInEsbuild } from './simple-peer-bundle.js'
+import { build } from 'esbuild'
+import { builtLibrary } from './built-library.js'
 import { root } from './tree.js'
-import { workerSourceInEsbuild } from './worker-bundle.js'
 
-/** Gives pages the build in that folder for `src/index.ts`, and for the entries `pairing`, `mailbox` and `yjs`. */
-function builtLibrary(dist: string): Plugin {
-  return {
-    name: 'built-library',
-    setup({ onResolve }) {
-      onResolve({ filter: /\/src\/index\.js$/ }, () => ({ path: join(dist, 'index.js') }))
-      onResolve({ filter: /\/src\/pairing\/index\.js$/ }, () => ({ path: join(dist, 'pairing/index.js') }))
-      onResolve({ filter: /\/src\/mailbox\/index\.js$/ }, () => ({ path: join(dist, 'mailbox/index.js') }))
-      // The first releases lack this entry, and the bench's page still has to be built for them.
-      const yjs = join(dist, 'yjs/index.js')
-      if (existsSync(yjs)) onResolve({ filter: /\/src\/yjs\/index\.js$/ }, () => ({ path: yjs }))
-    },
-  }
-}
-
-/** Bundles these scripts, each with its own file in that folder. `dist`: a build of the library to use in place of its sources. */
+/** Bundles these scripts with the built library, each with its own file in that folder. `dist`: the build of an earlier release. */
 export async function buildSite(folder: string, entryPoints: readonly string[], dist?: string): Promise<void> {
   await build({
     absWorkingDir: root,
@@ -37,7 +20,7 @@ export async function buildSite(folder: string, entryPoints: readonly string[], 
     platform: 'browser',
     target: 'es2022',
     logLevel: 'error',
-    plugins: [dist === undefined ? workerSourceInEsbuild() : builtLibrary(dist), simplePeerInEsbuild],
+    plugins: [await builtLibrary(dist)],
   })
 }
 

@@ -1,9 +1,8 @@
 /** Makes a finished `dist/` small: shortens the worker's source map, and removes repeated docstrings and the files that no entry reaches. */
-import { readdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { decode, encode, type SourceMapSegment } from '@jridgewell/sourcemap-codec'
 import { build } from 'esbuild'
-import { removeTree } from '../src/command/trees.js'
 import { root } from './tree.js'
 
 interface Manifest {
@@ -16,6 +15,9 @@ const innerPaths = [
   ...['network', 'storage', 'client/page/connection', 'client/page/peer.d', 'client/page/platform.d'],
   ...['contract/channels.d', 'contract/mail.d', 'contract/variables.d', 'machine/define.d', 'machine/primitive.d'],
 ]
+
+/** `comity/vite` builds it in place of `comity/app`. */
+const firstPart = './dist/app/split/index.js'
 
 export async function slim(dist: string): Promise<void> {
   const { bin, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest
@@ -30,13 +32,13 @@ export async function slim(dist: string): Promise<void> {
   for (const path of declarations) if (!shown.has(path)) writeFileSync(path, withoutComments(path))
   const kept = new Set([
     ...shortenMap(join(dist, 'worker.js.map')).map((source) => join(dist, source)),
-    ...(await modulesOf([...Object.values(bin), ...entries.map((entry) => entry.default)])),
+    ...(await modulesOf([...Object.values(bin), ...entries.map((entry) => entry.default), firstPart])),
     ...declarations,
   ])
   // Backwards, so that a folder comes after its files.
   for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' }).sort().reverse()) {
     const path = join(dist, file)
-    if (/\.(js|d\.ts)$/.test(path) && !kept.has(path)) removeTree(path)
+    if (/\.(js|d\.ts)$/.test(path) && !kept.has(path)) rmSync(path, { recursive: true, force: true })
     else if (path.endsWith('.js')) dropDocstrings(path, shown)
     else if (statSync(path).isDirectory() && readdirSync(path).length === 0) rmdirSync(path)
   }

@@ -6,10 +6,9 @@
  * `npm run test:all` gives `--all`: both parts, in which the random tests run in full, and browser tests in every combination.
  * Each takes names of stages, and then runs only those: `npm run test:more -- unit`.
  */
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
-import { removeTree } from '../src/command/trees.js'
 import { readOptions } from './command-line.js'
 import { npmCommand } from './processes.js'
 import { type Program, runTogether } from './steps.js'
@@ -28,7 +27,7 @@ interface Step {
 
 const usage = `npm test, npm run test:more and npm run test:all take the stages to run, as in: npm run test:more -- unit
 
-checks    types and lint, which test:more leaves to npm test
+checks    types, lint and stale planted bugs, which test:more leaves to npm test
 unit      unit and simulation tests
 package   the build and the installed package
 browser   browser tests`
@@ -50,6 +49,7 @@ const browserReport = join(reports, 'browser.json')
 const install: Step = { name: 'browsers', script: 'browsers' }
 const types: Step = { name: 'types', script: 'types' }
 const lint: Step = { name: 'lint', script: 'lint' }
+const planted: Step = { name: 'planted bugs', script: 'mutations', args: ['--stale'] }
 const build: Step = { name: 'build', script: 'build', args: ['--if-stale'] }
 const unit: Step = {
   name: 'unit and simulation tests',
@@ -72,10 +72,10 @@ const browser: Step = {
 
 /** The steps that each name on the command line stands for. Some unit tests need Redis or mosquitto. */
 const stepsOf: Readonly<Record<string, readonly Step[]>> = {
-  checks: [types, lint],
+  checks: [types, lint, planted],
   unit: [install, unit],
   package: [install, build, packaged],
-  browser: [install, browser],
+  browser: [install, build, browser],
 }
 const isChosen = (step: Step): boolean => names.length === 0 || names.some((name) => stepsOf[name]?.includes(step))
 
@@ -86,7 +86,7 @@ let skipped = 0
 const times: string[] = []
 for (const stage of stages().map((steps) => steps.filter(isChosen))) {
   if (stage.length === 0) continue
-  for (const { report } of stage) if (report) removeTree(report)
+  for (const { report } of stage) if (report) rmSync(report, { recursive: true, force: true })
   const started = performance.now()
   const files: FileTime[] = []
   const results = await runTogether(stage.map(programOf))
@@ -112,9 +112,9 @@ console.log(`\n${passed} passed, ${failed} failed, ${skipped} skipped`)
  * depend on time in a browser run alone: the browser tests, and the games among the package tests of `test:more`.
  */
 function stages(): Step[][] {
-  if (isThorough) return [[install], [types, lint, build], [unit], [packaged], [browser]]
+  if (isThorough) return [[install], [types, lint, planted, build], [unit], [packaged], [browser]]
   if (isMore) return [[install], [unit, build], [packaged], [browser]]
-  return [[install], [types, lint, build], [unit, packaged], [browser]]
+  return [[install], [types, lint, planted, build], [unit, packaged], [browser]]
 }
 
 function programOf(step: Step): Program {

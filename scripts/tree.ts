@@ -2,12 +2,15 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** The repository's root. Run from a bundle or from its own place, this address is right (see run.mjs). */
+/** The repository's root. */
 export const root = fileURLToPath(new URL('..', import.meta.url))
+
+/** The flag with which Node runs a TypeScript file of the repository. */
+export const resolveFlag = `--import=${new URL('resolve.ts', import.meta.url)}`
 
 /** For Vite: resolves `comity` and its entries to their sources. */
 export const entryAliases = [
-  { find: /^comity(\/\w+)?$/, replacement: `${join(root, 'src').replaceAll('\\', '/')}$1/index.ts` },
+  { find: /^comity((?:\/\w+)*)$/, replacement: `${join(root, 'src').replaceAll('\\', '/')}$1/index.ts` },
 ]
 
 /** Every TypeScript source below `src/` (declarations aside), by its path there with `/`. */

@@ -1,11 +1,10 @@
 /** The steps of a build. This file imports none of the site's own packages, since its first step installs them. */
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, existsSync, readFileSync } from 'node:fs'
+import { copyFileSync, cpSync, existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { npmCommand } from '../scripts/processes.js'
-import { root } from '../scripts/tree.js'
-import { copyTree, removeTree } from '../src/command/trees.js'
+import { resolveFlag, root } from '../scripts/tree.js'
 import { publicFolder, siteFolder, typesFolder, workFolder } from './folders.js'
 
 /** A step of the build has failed. The message has its output. */
@@ -16,12 +15,12 @@ export class SiteBuildError extends Error {
 /** Writes the site to `site/dist`, for a host that serves it at `base`, such as `/comity/`. Throws `SiteBuildError`. */
 export function buildDocs(base: string): void {
   installTools()
-  removeTree(workFolder)
-  copyTree(join(siteFolder, 'public'), publicFolder)
+  rmSync(workFolder, { recursive: true, force: true })
+  cpSync(join(siteFolder, 'public'), publicFolder, { recursive: true })
   const node = process.execPath
   const tsc = 'node_modules/typescript/bin/tsc'
   step('Compiling the types', node, [tsc, '-p', 'tsconfig.build.json', '--outDir', typesFolder])
-  step('Building the demo', node, ['scripts/run.mjs', 'demo/build-static.ts', '--out', join(publicFolder, 'demo')])
+  step('Building the demo', node, [resolveFlag, 'demo/build-static.ts', '--out', join(publicFolder, 'demo')])
   step('Building the pages', node, ['node_modules/vitepress/bin/vitepress.js', 'build'], siteFolder, {
     SITE_BASE: base,
   })

@@ -10,7 +10,7 @@ it.each([
   'const { locks } = navigator',
   'const { locks: own } = globalThis?.navigator',
 ])('the lint refuses %s in the code of a page', (source) => {
-  expect(linesOf('mailbox/saving/mark-store.ts', `\n${source}`)).toEqual([2])
+  expect(linesOf('client/page/stored/mark-store.ts', `\n${source}`)).toEqual([2])
   expect(linesOf('bridge/worker-locks.ts', source)).toEqual([])
 })
 

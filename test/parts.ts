@@ -58,6 +58,7 @@ export const mainFiles: readonly string[] = [
   'test/recipes/hidden-cards.test.ts',
   'test/recipes/inspector.test.ts',
   'test/recipes/keeper.test.ts',
+  'test/recipes/records.test.ts',
   'test/recipes/node.test.ts',
   'test/recipes/mailbox.test.ts',
   'test/recipes/pairing.test.ts',
@@ -86,31 +87,87 @@ export const mainFiles: readonly string[] = [
 
 /** The files of Vitest and Playwright that only `npm run test:all` runs. One line here takes a file out of CI. */
 export const onlyInAllFiles: readonly string[] = [
+  // Further builds of the first visit that `first-visit.test.ts` shows.
+  'test/package/first-builds.test.ts',
   // They test the checkers, and not the product.
   'src/simulation/linearizability/check.test.ts',
   'test/browser-chaos/judge.test.ts',
   'test/released/mixed-game-fails.test.ts',
+  'test/simulation/days/judge.test.ts',
   'test/simulation/linearizability.test.ts',
   'test/simulation/planted-in-games.test.ts',
   'test/simulation/planted.test.ts',
-  // The cards stand for the example games with the installed package.
-  'test/package/barrier-game.test.ts',
+  // The example games with the installed package. CI has their rules, their pages in jsdom, and what the table sends.
+  'test/package/cards.test.ts',
   'test/package/chess.test.ts',
   'test/package/quiz.test.ts',
   // Minutes of real work. `test/scenario/large-store.test.ts` passes the small limit in CI.
   'test/node/large-store.test.ts',
-  // Five whole browsers. The simulator runs its parts in CI.
-  'test/package/offline-pairs.test.ts',
-  // Further runs of a demo or an example that CI runs in a browser.
+  // Further runs of the demo, and a long example.
   'examples/hierarchy/hierarchy.test.ts',
+  'test/browser/board.spec.ts',
+  'test/browser/demo-pairing.spec.ts',
+  'test/browser/demo-reader.spec.ts',
+  'test/browser/game.spec.ts',
   'test/browser/offline-demo.spec.ts',
-  // The installed package in further settings: from git, and beside other versions of its optional packages.
+  // Stories that CI has in the simulator, here in real browsers or with real sockets.
+  'test/browser/founding.spec.ts',
+  'test/browser/merging.spec.ts',
+  'test/browser/recovery.spec.ts',
+  'test/package/look.test.ts',
+  'test/node/outage.test.ts',
+  // CI runs the same table on workerd, and Node's server has its own tests.
+  'test/cloudflare/node.test.ts',
+  // The installed package in further settings: from git, beside other versions of its optional packages, and with the
+  // guide's samples in the starter.
+  'test/package/first-path.test.ts',
   'test/package/git.test.ts',
   'test/package/peers.test.ts',
   // The recipes of the latest release. CI runs today's, which are nearly the same.
   'test/released/manual/samples.test.ts',
-  // Larger rooms than those of `crowd.test.ts`.
+  // Random runs and further instants. CI has the fixed stories of the same rules.
+  'src/client/page/connection/fuzz.test.ts',
+  'src/forms/random-typing.test.ts',
+  'src/mailbox/reading/instants.test.ts',
+  'src/mailbox/witness/draft-phases.test.ts',
+  'src/node/removal-sweep.test.ts',
+  'src/records/random.test.ts',
+  'src/reducer/model.test.ts',
+  'test/node/damaged-updates.test.ts',
+  'test/released/mixed-game.test.ts',
+  'test/simulation/goodbyes.test.ts',
+  'test/simulation/primitives.test.ts',
+  // Node peers in threads and containers. In CI, processes compete for a directory.
+  'test/node/containers.test.ts',
+  'test/node/threads.test.ts',
+  // What a room costs in memory, messages and time on slow lines.
+  'src/guests/game-pace.test.ts',
+  'src/reducer/page/online.test.ts',
+  'test/node/heap.test.ts',
+  'test/node/meeting.test.ts',
+  'test/scenario/busy-key.test.ts',
+  'test/scenario/offline-typing.test.ts',
+  'test/scenario/idle-holding.test.ts',
+  'test/scenario/idle.test.ts',
+  'test/scenario/slow-lines.test.ts',
+  'test/scenario/slow-links.test.ts',
+  // How soon a room goes on after departures, on bad lines and in crowds. CI has the stories in which work can be lost.
+  'src/guests/crowding.test.ts',
+  'src/machine/waiting/cost.test.ts',
+  'src/mailbox/witness/lines.test.ts',
+  'test/scenario/crowd.test.ts',
+  'test/scenario/distant-residents.test.ts',
+  'test/scenario/endings.test.ts',
   'test/scenario/growth.test.ts',
+  'test/scenario/handover.test.ts',
+  'test/scenario/keeper-rest.test.ts',
+  'test/scenario/many-calls.test.ts',
+  'test/scenario/moves.test.ts',
+  'test/scenario/office-endings.test.ts',
+  'test/scenario/phones.test.ts',
+  'test/scenario/relay-first.test.ts',
+  'test/scenario/roles.test.ts',
+  'test/scenario/succession.test.ts',
 ]
 
 /** `main` is the part of `npm test`. Null stands for all files. */

@@ -19,9 +19,10 @@ it.each([
   const script = join(folder, 'scripts/prepare.mjs')
   cpSync(join(root, 'scripts/prepare.mjs'), script)
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'), 'junction')
-  writeFileSync(join(folder, 'scripts/run.mjs'), 'process.stdout.write(process.argv[2])')
+  writeFileSync(join(folder, 'scripts/resolve.ts'), '')
+  writeFileSync(join(folder, 'scripts/build.ts'), 'process.stdout.write(process.argv[2])')
   mkdirSync(join(folder, 'dist'))
   if (hasBuild) writeFileSync(join(folder, 'dist/index.js'), '')
   const env = { ...process.env, npm_command: command }
-  expect(execFileSync(process.execPath, [script], { env, encoding: 'utf8' })).toBe(builds ? 'scripts/build.ts' : '')
+  expect(execFileSync(process.execPath, [script], { env, encoding: 'utf8' })).toBe(builds ? '--unchecked' : '')
 })

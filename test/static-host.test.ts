@@ -1,10 +1,11 @@
-/** The manual's samples for a web server in front of a static app. Each is skipped unless its program is in PATH. */
+/** The manual's samples for a web server in front of a static app. Each is skipped unless its program is found. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { expect, it, onTestFinished } from 'vitest'
+import { findNginx } from '../scripts/nginx.js'
 import { freePort } from '../scripts/port.js'
 import { root } from '../scripts/tree.js'
 import { createSignalingServer } from '../src/signaling/index.js'
@@ -17,6 +18,7 @@ const manual = readFileSync(join(root, 'docs/servers/signaling-server.md'), 'utf
 const servers = [
   {
     program: 'caddy',
+    path: 'caddy',
     language: 'caddyfile',
     args: () => ['run', '--adapter', 'caddyfile', '--config', 'settings'],
     file: (sample: string, port: number) =>
@@ -24,6 +26,7 @@ const servers = [
   },
   {
     program: 'nginx',
+    path: findNginx() ?? 'nginx',
     language: 'nginx',
     args: (folder: string) => ['-p', folder, '-c', 'settings', '-e', 'stderr'],
     file: (sample: string, port: number) => `daemon off; master_process off; pid pid; events {}
@@ -36,7 +39,7 @@ const servers = [
 ]
 
 it.for(servers)("$program opens an app's routes, and passes signaling on", async (server, { skip }) => {
-  if (spawnSync(server.program, ['-h']).error) skip(`${server.program} is not in PATH`)
+  if (spawnSync(server.path, ['-h']).error) skip(`${server.program} is not in PATH`)
   const host = new Project()
   onTestFinished(() => host.remove())
   const signaling = await createSignalingServer({ port: 0, host: '127.0.0.1', path: '/signal' })
@@ -51,7 +54,7 @@ it.for(servers)("$program opens an app's routes, and passes signaling on", async
   const port = await freePort()
   host.write('settings', server.file(sample, port))
   const env = { ...process.env, XDG_CONFIG_HOME: host.folder, XDG_DATA_HOME: host.folder }
-  const child = spawn(server.program, server.args(host.folder), { cwd: host.folder, env, stdio: 'ignore' })
+  const child = spawn(server.path, server.args(host.folder), { cwd: host.folder, env, stdio: 'ignore' })
   onTestFinished(async () => void (child.kill('SIGKILL') && (await once(child, 'exit'))))
   const origin = `http://127.0.0.1:${port}`
   await expect.poll(async () => (await fetch(`${origin}/healthz`)).status, { timeout: 30_000 }).toBe(404)

@@ -26,7 +26,7 @@ jobs:
       image: node:26-bookworm
       options: --init --shm-size=2g
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The tests build earlier releases from their commits.
           fetch-depth: 0
@@ -39,7 +39,7 @@ jobs:
           npm install --global npm@12
           npm ci
           ${{ matrix.stage == 'main' && 'npm test' || format('npm run test:more -- {0}', matrix.stage) }}
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: test-results-${{ matrix.stage }}
@@ -54,11 +54,11 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm

@@ -1,19 +1,16 @@
-/** The app of `first-store.ts` at a Hocuspocus server. */
+/** The app of `first-yjs.ts` at a Hocuspocus server. */
 // @ts-expect-error: the package is installed only for a run
 import { HocuspocusProvider } from '@hocuspocus/provider'
 import { Doc } from 'yjs'
+import { showNote } from './first-page.js'
 
 if (location.hash === '#new') history.replaceState(null, '', `#${crypto.randomUUID()}`)
 const doc = new Doc()
-const store = doc.getMap<string>('store')
+const note = doc.getText()
 const provider = new HocuspocusProvider({ url: `wss://${location.host}/signal`, name: location.hash, document: doc })
-const field = document.body.appendChild(document.createElement('input'))
-const line = document.body.appendChild(document.createElement('p'))
-field.ariaLabel = 'Note'
-field.oninput = () => store.set('note', field.value)
-store.observe(() => {
-  line.textContent = store.get('note') ?? ''
-})
-provider.on('unsyncedChanges', () => {
-  document.title = provider.hasUnsyncedChanges || !store.has('note') ? 'saving' : 'saved'
-})
+const show = showNote((text) => note.insert(0, text))
+note.observe(() => show(`${note}`))
+globalThis.firstPage = {
+  fill: (texts) => doc.getArray('more').push(texts),
+  isSaved: () => provider.synced && !provider.hasUnsyncedChanges,
+}

@@ -1,14 +1,10 @@
-/** The store app of `first-visit.ts`: a field that shows one key. */
-import { observeSummary, openRoom } from 'comity/app'
+/** The store app of `first-visit.ts`: a field that shows one key, and a lock. */
+import { openRoom } from 'comity/app'
+import { showNote } from './first-page.js'
+import { offer } from './first-room.js'
 
 const room = await openRoom('first')
-const field = document.body.appendChild(document.createElement('input'))
-const line = document.body.appendChild(document.createElement('p'))
-field.ariaLabel = 'Note'
-field.oninput = () => room.store.set('note', field.value)
-room.store.observe<string>('note').subscribe((note) => {
-  line.textContent = note?.value ?? ''
-})
-observeSummary(room).subscribe(({ state }) => {
-  document.title = state
-})
+const show = showNote((text) => room.store.set('note', text))
+room.store.observe<string>('note').subscribe((note) => show(note?.value))
+void room.locks.request('desk', () => console.log('reached lock'))
+offer(room)

@@ -1,20 +1,29 @@
 import { expect, test } from 'vitest'
-import type { Revised, Value } from '../../src/index.js'
-import { itemsOf, placeAbove } from './list.js'
+import type { Value } from '../../src/index.js'
+import { type Item, itemsOf, placeAbove } from './list.js'
 
-const viewOf = (keys: Record<string, Value>): Map<string, Revised<Value>> =>
-  new Map(Object.entries(keys).map(([key, value]) => [`item/${key}`, { value, revision: 1 }]))
-const textsOf = (keys: Record<string, Value>): string[] => itemsOf(viewOf(keys)).map(({ text }) => text)
+type Values = Record<string, Value>
+
+const listOf = (keys: Values, moves: Values = {}): Item[] =>
+  itemsOf(
+    new Map(Object.entries(keys).map(([key, value]) => [`item/${key}`, { value, revision: 1 }])),
+    new Map(Object.entries(moves)),
+  )
+const textsOf = (keys: Values, moves?: Values): (string | null)[] => listOf(keys, moves).map(({ text }) => text)
 
 test('an item moves above the shown one before it, also past a deleted one and from an equal place', () => {
-  const keys = { 'a/place': 'a0', 'a/text': 'A', 'b/place': 'a1', 'b/text': 'B', 'c/place': 'a1', 'c/text': 'C' }
-  const raised = (all: Record<string, Value>) =>
-    textsOf({ ...all, 'c/place': placeAbove(itemsOf(viewOf(all)), 'item/c/') })
-  expect(raised(keys)).toEqual(['A', 'C', 'B'])
-  expect(raised({ ...keys, 'b/deleted': true })).toEqual(['C', 'A', 'B'])
-  expect(placeAbove(itemsOf(viewOf(keys)), 'item/a/')).toBeNull()
+  const keys = { 'a/place': 'a0', 'a/text': 'A', 'b/place': 'a1', 'c/place': 'a1', 'c/text': 'C' }
+  const raised = (all: Values) => textsOf(all, { 'item/c/': placeAbove(listOf(all), 'item/c/') })
+  expect(raised({ ...keys, 'b/text': 'B' })).toEqual(['A', 'C', 'B'])
+  expect(raised(keys)).toEqual(['C', 'A', null])
+  expect(placeAbove(listOf(keys), 'item/a/')).toBeNull()
 })
 
-test('keys without a text and a place are no item', () => {
-  expect(textsOf({ 'a/place': 'a0', 'b/text': 'B', 'c/place': 7, 'c/text': 'C', 'd/done': true })).toEqual([])
+test('keys without a place are no item', () => {
+  expect(textsOf({ 'b/text': 'B', 'c/place': 7, 'c/text': 'C', 'd/done': true })).toEqual([])
+})
+
+test('a board of 0.16.0 keeps its moves, its deletions and their undos', () => {
+  const moved = { 'a/place': 'a0', 'a/text': 'A', 'b/place': 'Zz', 'b/text': 'B', 'b/deleted': false }
+  expect(textsOf({ ...moved, 'c/place': 'a2', 'c/text': 'C', 'c/deleted': true })).toEqual(['B', 'A'])
 })

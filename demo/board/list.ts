@@ -1,6 +1,7 @@
 /**
- * The list in the room's store. An item has a key for each thing that people change independently: `item/ID/text`, `done`,
- * `place` and `deleted`. A deletion only hides the item, so its undo overwrites nothing.
+ * The list in the room's store. An item has a key for each thing that people change independently: `item/ID/text` and `done`.
+ * The key `place` has its first place, and a variable that of its last move. A deletion takes only the text, so it collides
+ * with a colleague's offline edit, and the item returns with its tick and its place.
  */
 import { generateKeyBetween, generateNKeysBetween } from 'fractional-indexing'
 import type { Revised, Store, Value } from '../../src/index.js'
@@ -10,19 +11,21 @@ export const itemPrefix = 'item/'
 export interface Item {
   /** Begins each of its keys. */
   readonly prefix: string
-  readonly text: string
+  /** Null if the item is deleted. */
+  readonly text: string | null
   /** A text by which the items are sorted. There is always another one between two, so a move changes one item. */
   readonly place: string
-  readonly isDeleted: boolean
 }
 
-/** All items in their order, also the deleted ones. `keys` is the view of `itemPrefix`. */
-export function itemsOf(keys: ReadonlyMap<string, Revised<Value>>): Item[] {
-  const items = [...keys].flatMap(([key, { value: place }]): Item[] => {
+/** All items in their order, also the deleted ones. `keys` is the view of `itemPrefix`, and `moves` has places by prefix. */
+export function itemsOf(keys: ReadonlyMap<string, Revised<Value>>, moves: ReadonlyMap<string, Value>): Item[] {
+  const items = [...keys].flatMap(([key, { value: first }]): Item[] => {
+    if (!key.endsWith('/place')) return []
     const prefix = key.slice(0, -'place'.length)
-    const text = key.endsWith('/place') && keys.get(`${prefix}text`)?.value
-    if (typeof text !== 'string' || typeof place !== 'string') return []
-    return [{ prefix, text, place, isDeleted: keys.get(`${prefix}deleted`)?.value === true }]
+    const [text, place] = [keys.get(`${prefix}text`)?.value, moves.get(prefix) ?? first]
+    // An older board has hidden its deleted items by this key.
+    if (typeof place !== 'string' || keys.get(`${prefix}deleted`)?.value === true) return []
+    return [{ prefix, text: typeof text === 'string' ? text : null, place }]
   })
   // Two people who add an item at once give it the same place. The view's order of keys then decides, on each page alike.
   return items.sort((a, b) => Number(a.place > b.place) - Number(a.place < b.place))
@@ -43,7 +46,7 @@ export function addItems(store: Store, items: readonly Item[], texts: readonly s
 
 /** The place above the shown item before that one. Null for the first item. */
 export function placeAbove(items: readonly Item[], prefix: string): string | null {
-  const shown = items.filter((item) => !item.isDeleted || item.prefix === prefix)
+  const shown = items.filter((item) => item.text !== null || item.prefix === prefix)
   const above = shown[shown.findIndex((item) => item.prefix === prefix) - 1]
   if (!above) return null
   return generateKeyBetween(items.filter(({ place }) => place < above.place).at(-1)?.place, above.place)

@@ -1,5 +1,5 @@
 /** The to-do board: a list that several people edit, together or apart. */
-import type { Room, Store } from '../../src/index.js'
+import type { Room, Store, Value } from '../../src/index.js'
 import { byId, messageOf, setText } from '../frame/dom.js'
 import { openRoomPage } from '../frame/room-page.js'
 import { addItems, type Item, itemPrefix, itemsOf, placeAbove } from './list.js'
@@ -9,24 +9,31 @@ let items: readonly Item[] = []
 
 function showBoard(room: Room): void {
   const store: Store = room.store
+  const keys = store.observeAll(itemPrefix, { optimistic: true })
+  // Two moves of one item are not worth a question.
+  const moves = room.variables<Value>('move/', { conflict: 'last-writer-wins' })
   const [list, input] = [byId('items', HTMLElement), byId('add-text', HTMLInputElement)]
   const rows = new Map<string, Row>()
   const fail = (error: unknown): void => setText(byId('failure', HTMLElement), `Not saved: ${messageOf(error)}.`)
 
   function addRow(prefix: string): Row {
-    const write = (member: string, value: string | boolean): void => void store.set(prefix + member, value).catch(fail)
-    const raise = (): void => {
-      const place = placeAbove(items, prefix)
-      if (place) write('place', place)
-    }
-    const row = createRow(room, prefix, { write, raise, gone: () => rows.delete(prefix) })
+    const row = createRow(room, prefix, {
+      remove: () => store.delete(`${prefix}text`).catch(fail),
+      // A colleague may have brought the item back, and changed it.
+      undo: (text) => store.update(`${prefix}text`, (now = text) => now).catch(fail),
+      raise() {
+        const place = placeAbove(items, prefix)
+        if (place) moves.get(prefix).set(place).catch(fail)
+      },
+      gone: () => rows.delete(prefix),
+    })
     rows.set(prefix, row)
     return row
   }
 
   function draw(): void {
     const shown = items.flatMap((item) => {
-      const row = rows.get(item.prefix) ?? (item.isDeleted ? null : addRow(item.prefix))
+      const row = rows.get(item.prefix) ?? (item.text === null ? null : addRow(item.prefix))
       row?.draw(item)
       return row?.element ?? []
     })
@@ -51,11 +58,14 @@ function showBoard(room: Room): void {
     }
   }
 
-  store.observeAll(itemPrefix, { optimistic: true }).subscribe((keys) => {
-    items = itemsOf(keys)
+  function read(): void {
+    if (!keys.isLoaded || !moves.isLoaded) return
+    items = itemsOf(keys.current, moves.current)
     byId('add', HTMLElement).hidden = false
     draw()
-  })
+  }
+
+  for (const source of [keys, moves]) source.subscribe(read)
   byId('add', HTMLFormElement).addEventListener('submit', (event) => {
     event.preventDefault()
     void add(input.value)
@@ -68,10 +78,11 @@ function showBoard(room: Room): void {
   })
 }
 
-/** The bar calls a key in conflict after its item. */
-function keyTitle(key: string): string | undefined {
+/** The bar calls a key in conflict after its item. Only the unsaved value has the text of a deleted one. */
+function keyTitle(key: string, value: unknown): string | undefined {
+  if (key.startsWith(itemPrefix) && key.endsWith('/text') && typeof value === 'string') return value.slice(0, 40)
   const item = items.find(({ prefix }) => key.startsWith(prefix))
-  return item && `${item.text.slice(0, 40)} (${key.slice(item.prefix.length)})`
+  return item?.text ? `${item.text.slice(0, 40)} (${key.slice(item.prefix.length)})` : undefined
 }
 
 openRoomPage(showBoard, { keyTitle })

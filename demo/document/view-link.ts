@@ -1,5 +1,5 @@
 /** "Share a view-only link": serves the document's readers, and has the dialog that makes, shows and ends their link. */
-import { colorOf, observePeople } from '../../src/app/index.js'
+import { colorOf, observePeople, observeSummary } from '../../src/app/index.js'
 import { type Source, serveGuests } from '../../src/guests/index.js'
 import type { Revised, Room } from '../../src/index.js'
 import { byId, messageOf, onPress, setText, showStep } from '../frame/dom.js'
@@ -23,12 +23,16 @@ export function connectViewLink(room: Room): void {
   const stored = room.store.observe<{ ticket: string; id: string }>(linkKey)
   const [dialog, address] = [byId('view', HTMLDialogElement), byId('view-address', HTMLInputElement)]
   const say = (text: string): void => setText(byId('view-news', HTMLElement), text)
-  let isBusy = false
+  const summary = observeSummary(room)
+  /** What the dialog says if the action that is under way has to wait. */
+  let whileWaiting: string | undefined
 
   function draw(): void {
     const { ticket, id } = stored.current?.value ?? {}
     const isOpen = guests.tickets.current.some((open) => open.id === id)
-    showStep(dialog, isOpen ? 'link' : stored.isLoaded && guests.tickets.isLoaded ? 'none' : '')
+    const mayMake = stored.isLoaded && guests.tickets.isLoaded && !whileWaiting
+    showStep(dialog, isOpen ? 'link' : mayMake ? 'none' : '')
+    if (whileWaiting) say(summary.current.cause ? whileWaiting : 'One moment…')
     address.value = isOpen ? new URL(`view#${ticket}`, location.href).href : ''
     // A page that is served by http is on this machine, where a phone cannot open it.
     const code = byId('view-code', HTMLImageElement)
@@ -39,16 +43,17 @@ export function connectViewLink(room: Room): void {
     setText(byId('view-readers', HTMLElement), `Reading now: ${readers.join(', ') || 'no reader'}`)
   }
 
-  function connect(id: string, done: string, action: () => Promise<unknown>): void {
+  function connect(id: string, done: string, action: () => Promise<unknown>, waiting = 'One moment…'): void {
     onPress(byId(id, HTMLElement), async () => {
-      if (isBusy) return
-      isBusy = true
-      say('One moment…')
+      if (whileWaiting) return
+      whileWaiting = waiting
+      draw()
       await action().then(
         () => say(done),
         (error: unknown) => say(`That did not work: ${messageOf(error)}.`),
       )
-      isBusy = false
+      whileWaiting = undefined
+      draw()
     })
   }
 
@@ -57,8 +62,11 @@ export function connectViewLink(room: Room): void {
     await room.store.set(linkKey, { ticket, id: guests.idOf(ticket) })
   })
   // All tickets end, since two members may each have made one at the same time.
-  connect('view-end', 'The link has ended.', () =>
-    Promise.all(guests.tickets.current.map(({ id }) => guests.revoke(id))),
+  connect(
+    'view-end',
+    'The link has ended.',
+    () => Promise.all(guests.tickets.current.map(({ id }) => guests.revoke(id))),
+    'The link has not ended yet. It ends when this page is connected again.',
   )
   connect('view-copy', 'The link is copied.', async () => {
     address.select()
@@ -66,7 +74,7 @@ export function connectViewLink(room: Room): void {
   })
   onPress(byId('view-open', HTMLElement), () => dialog.showModal())
   onPress(byId('view-close', HTMLElement), () => dialog.close())
-  for (const source of [stored, guests.tickets, guests.online]) source.subscribe(draw)
+  for (const source of [stored, guests.tickets, guests.online, summary]) source.subscribe(draw)
   draw()
 }
 

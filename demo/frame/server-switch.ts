@@ -34,7 +34,9 @@ export function connectServer(): ServerSwitch {
   }
 
   function follow(room: Room): void {
-    const people = observePeople(room)
+    const [people, result] = [observePeople(room), byId('alone-result', HTMLElement)]
+    /** The view of any lock is live while this page may decide. */
+    const any = room.locks.observe('any')
     const namesOf = (members: readonly Member[]): string =>
       new Intl.ListFormat('en').format(members.map(({ peerId }) => people.current.ofPeer(peerId)?.name ?? 'a page'))
     drawOutlook = () => {
@@ -42,19 +44,28 @@ export function connectServer(): ServerSwitch {
       const far = room.members.current.filter(({ link, browserId }) => link && browserId !== own)
       const relayed = far.filter(({ link }) => link === 'server-relay')
       const direct = far.filter((member) => !relayed.includes(member))
+      const tabs = room.members.current.filter(
+        ({ self, connected, browserId }) => !self && connected && browserId === own,
+      )
+      const withoutOthers =
+        tabs.length > 0 && relayed.length === 0
+          ? 'Tabs that are open when it stops go on without it.'
+          : 'No other browser is linked directly. Without the server your typing is kept, and locks and moves wait.'
       const sentences = [
         relayed.length > 0 && `Your link to ${namesOf(relayed)} goes through the server, and ends with it.`,
-        direct.length > 0
-          ? `Your link to ${namesOf(direct)} lasts without the server.`
-          : 'No other browser is linked directly. Without the server your typing is kept, and locks and moves wait.',
+        direct.length > 0 ? `Your link to ${namesOf(direct)} lasts without the server.` : withoutOthers,
       ]
       setText(outlook, sentences.filter(Boolean).join(' '))
-      byId('alone', HTMLElement).hidden = running === true || room.status === 'left'
+      byId('alone', HTMLElement).hidden =
+        running === true || room.status === 'left' || (any.current.isLive === true && !result.textContent)
     }
-    for (const source of [people, room.members]) source.subscribe(drawOutlook)
-    const say = (text: string): void => setText(byId('alone-result', HTMLElement), text)
+    for (const source of [people, room.members, any]) source.subscribe(drawOutlook)
+    const say = (text: string): void => {
+      setText(result, text)
+      drawOutlook()
+    }
     onPress(alone, () => {
-      const done = 'This page decides here until the server is back.'
+      const done = 'This browser decides here until the server is back.'
       room.recover({ acceptDataLoss: true }).then(
         () => say(done),
         (error: unknown) => say(`That did not work: ${messageOf(error)}.`),

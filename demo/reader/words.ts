@@ -5,7 +5,7 @@ import { messageOf } from '../frame/dom.js'
 export type Ending = readonly [title: string, text: string]
 
 export const waits: Readonly<Record<GuestWaiting['reason'], string>> = {
-  'no-member': 'No editor is online. This page goes on when one opens the document.',
+  'no-member': 'No editor has the document open. This page goes on when one opens it.',
   'no-quorum': 'Too few editors are online to agree on the text. This page goes on when they can.',
   signaling: 'The server that finds the editors is out of reach. This page keeps trying.',
   unreachable: 'An editor is online, but no connection has come up yet. This page keeps trying.',

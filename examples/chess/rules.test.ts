@@ -79,7 +79,7 @@ describe('a move', () => {
 
   it('follows a game that was stored without turns', () => {
     const { turn, firstTurn, ...stored } = play(fresh, 'e2e4')
-    expect(play(migrate(stored as Game), 'e7e5')).toEqual(play(fresh, 'e2e4 e7e5'))
+    expect(play(migrate(stored as Game, 0), 'e7e5')).toEqual(play(fresh, 'e2e4 e7e5'))
   })
 
   it('is refused if it was chosen in an earlier position', () => {
@@ -158,7 +158,12 @@ describe('an offer', () => {
     expect(sansOf(by('ben', asked, { type: 'accept', wish: 'undo' }))).toEqual(['e4', 'e5'])
     const game = by('ann', by('ben', opened, { type: 'offer', wish: 'undo' }), { type: 'accept', wish: 'undo' }, 9_000)
     expect(sansOf(game)).toEqual(['e4'])
-    expect(timeLeft(game, 'b', 10_000)).toBe(52_000)
+    expect([timeLeft(game, 'w', 10_000), timeLeft(game, 'b', 10_000)]).toEqual([62_000, 50_000])
+  })
+
+  it('to undo does not make a player lose on time who has used her increment', () => {
+    const late = by('ben', opened, { type: 'offer', wish: 'undo' })
+    expect(timeLeft(by('ann', late, { type: 'accept', wish: 'undo' }, 60_500), 'b', 60_500)).toBe(1_000)
   })
 
   it('is not accepted by its own player, twice, or as another wish', () => {

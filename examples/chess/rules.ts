@@ -58,13 +58,16 @@ export const colorNames: Readonly<Record<Color, string>> = { w: 'White', b: 'Bla
 /** Longest name of a player, code units: it fits beside a clock on a phone. */
 const nameMax = 20
 const tenMinutes = 600_000
+/** An undo takes no increment back below this time, ms, so that it ends no game. */
+const leastAfterUndo = 1_000
 
 export const initial: Game = newGame({ w: null, b: null }, { base: tenMinutes, increment: 0 }, 0)
 
 /** Raise it with each release that changes the rules. */
-export const version = 1
+export const version = 2
 /** A game of version 0 has no turns. */
-export const migrate = (game: Game): Game => ({ ...game, turn: game.plies.length, firstTurn: 0 })
+export const migrate = (game: Game, from: number): Game =>
+  from === 0 ? { ...game, turn: game.plies.length, firstTurn: 0 } : game
 
 /** Returns the game after an action of `user` at `time`, ms. Throws an `Error` with a sentence for the player. */
 export function reduce(game: Game, action: Action, { user, time }: { user: string; time: number }): Game {
@@ -200,10 +203,13 @@ function offer(game: Game, color: Color, wish: Wish, time: number): Game {
 function grant(game: Game, wish: Wish, asker: Color, time: number): Game {
   if (wish === 'rematch') return newGame({ w: game.seats.b, b: game.seats.w }, game.pace, game.turn + 1)
   if (wish === 'draw') return end(game, { winner: null, by: 'agreement' }, time)
-  // The asker's last move goes, with the reply if there is one. Time that was used stays used.
+  // The asker's last move goes, with the reply if there is one, and with their increments. Time that was used stays used.
   const plies = game.plies.slice(0, turnOf(game) === asker ? -2 : -1)
   const since = plies.length > 0 ? time : null
-  return { ...game, plies, turn: game.turn + 1, clocks: clocksAt(game, time), since, offer: null }
+  const clocks = { ...clocksAt(game, time) }
+  for (const color of turnOf(game) === asker ? [asker, other(asker)] : [asker])
+    clocks[color] = Math.max(clocks[color] - game.pace.increment, Math.min(clocks[color], leastAfterUndo))
+  return { ...game, plies, turn: game.turn + 1, clocks, since, offer: null }
 }
 
 function end(game: Game, result: Result, time: number): Game {

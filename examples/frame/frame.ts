@@ -23,7 +23,7 @@ byId<HTMLAnchorElement>('next').href = location.href
 const hasGuests = document.querySelector('[data-guests]') !== null
 const firstSeat = hasGuests ? 100 + Math.floor(900 * Math.random()) : 1
 /** The number of this tab, from `firstSeat`. It stays over a reload, unless `sessionStorage` is null, as in Android's WebView. */
-export const seat: number = await takeSeat(Number(sessionStorage?.getItem(location.pathname) ?? firstSeat))
+export const seat: number = await takeSeat(Number(sessionStorage?.getItem(location.pathname) ?? unusedSeat(firstSeat)))
 export const me = `${hasGuests ? 'Guest' : 'Tab'} ${seat}`
 /** Set by `serve.ts`. */
 declare const SIGNALING_URL: string
@@ -52,11 +52,17 @@ async function showLog(): Promise<void> {
   for await (const { value } of read<string>(room, 'log')) byId('log').prepend(element('li', '', value))
 }
 
-/** Holds the first free number from `wanted` on, until the page closes. */
+/** The first number from `least` on that no tab of this room has had. A closed tab's work stays under its number. */
+function unusedSeat(least: number): number {
+  return Math.max(least, Number(localStorage?.getItem(roomName)) + 1)
+}
+
+/** Holds that number until the page closes, or an unused one if another tab has it. */
 function takeSeat(wanted: number): Promise<number> {
   return new Promise((resolve) => {
     void navigator.locks.request(`${roomName} ${wanted}`, { ifAvailable: true }, (lock) => {
-      if (!lock) return resolve(takeSeat(wanted + 1))
+      if (!lock) return resolve(takeSeat(unusedSeat(wanted + 1)))
+      localStorage?.setItem(roomName, String(unusedSeat(wanted + 1) - 1))
       sessionStorage?.setItem(location.pathname, String(wanted))
       resolve(wanted)
       return new Promise(() => {})

@@ -50,7 +50,10 @@ followTally(room, ({ tickets, sales }) => {
 })
 
 async function admit(): Promise<void> {
-  const ticket = byId<HTMLInputElement>('ticket').value.trim()
+  const field = byId<HTMLInputElement>('ticket')
+  const ticket = field.value.trim()
+  // The field is free for the next ticket, so the second half of a double click has none to check.
+  field.value = ''
   if (!ticket) return
   byId('outcome').textContent = `Checking ticket ${ticket}…`
   const isAdmitted = await gate.admit(ticket)

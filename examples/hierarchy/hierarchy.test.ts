@@ -35,7 +35,10 @@ class Story {
   readonly #gates = new Map<string, Promise<void>>()
   #trap: { team: string; round: number; step: Step; spring: (member: Member) => Promise<void> } | undefined
 
-  constructor(readonly teams: readonly string[]) {
+  readonly teams: readonly string[]
+
+  constructor(teams: readonly string[]) {
+    this.teams = teams
     onTestFinished(() => this.network.close())
   }
 

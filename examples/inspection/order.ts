@@ -4,6 +4,9 @@ import { generateKeyBetween } from 'fractional-indexing'
 /** A new place lies in one of 2 ** 32 random parts of its gap. */
 const halvings = 32
 
+/** Comes after the places that `placeAt` makes for a list without it. */
+export const lastPlace = 'z'.repeat(27)
+
 export interface Placed {
   readonly id: string
   readonly place: string

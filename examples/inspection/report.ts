@@ -1,6 +1,6 @@
 /** What the report needs from Comity besides its fields, which `bind` shares: the list of findings, and the sign-offs. */
 import type { Loadable, Revised, Room, VariableMap } from 'comity'
-import { byPlace, type Placed, placeAt } from './order.js'
+import { byPlace, lastPlace, type Placed, placeAt } from './order.js'
 
 /** Begins each key of the report's content. The form is bound to it. */
 export const prefix = 'report/'
@@ -20,25 +20,25 @@ export class Report {
   readonly #room: Room
   readonly #content: Loadable<ReadonlyMap<string, Revised<unknown>>>
   readonly #signOffs: Loadable<ReadonlyMap<string, Revised<{ digest: string; time: number }>>>
-  /** The places of moved findings. A write to the record would end a colleague's typing in it. */
-  readonly #moves: VariableMap<string>
+  /** The places of the findings. In the record, a move would end a colleague's typing, and the bar would show a place. */
+  readonly #places: VariableMap<string>
 
   constructor(room: Room) {
     this.#room = room
     this.#content = room.store.observeAll(prefix, { optimistic: true })
     this.#signOffs = room.store.observeAll(signOffPrefix, { optimistic: true })
     // Two moves of one finding are not worth a question.
-    this.#moves = room.variables('place/', { conflict: 'last-writer-wins' })
+    this.#places = room.variables('place/', { conflict: 'last-writer-wins' })
   }
 
   /** Resolves when the page has the saved report, or knows that it is offline. */
   get loaded(): Promise<unknown> {
-    return Promise.all([this.#room.ready, this.#content.loaded, this.#signOffs.loaded, this.#moves.loaded])
+    return Promise.all([this.#room.ready, this.#content.loaded, this.#signOffs.loaded, this.#places.loaded])
   }
 
   /** Calls the listener after each change, until the page leaves the room. */
   onChange(listener: () => void): void {
-    for (const source of [this.#content, this.#signOffs, this.#moves]) source.subscribe(listener)
+    for (const source of [this.#content, this.#signOffs, this.#places]) source.subscribe(listener)
   }
 
   /** In their order. A finding is one record, at `report/finding/ID`. */
@@ -47,25 +47,26 @@ export class Report {
     return records
       .map(([key, { value }]) => {
         const id = key.slice(findingPrefix.length)
-        return { id, place: this.#moves.current.get(id) ?? (value as Placed).place }
+        // An older report has places in its records. A new record may arrive before its place.
+        return { id, place: this.#places.current.get(id) ?? (value as Partial<Placed>).place ?? lastPlace }
       })
       .sort(byPlace)
   }
 
   /** Adds an empty finding at the end. `findings` has it at once. */
   add(id: string): Promise<unknown> {
-    const { findings } = this
-    return this.#room.store.set(findingPrefix + id, { place: placeAt(findings, findings.length) })
+    return Promise.all([this.move(id, this.findings.length), this.#room.store.set(findingPrefix + id, {})])
   }
 
   /** If two people move one finding while they are apart, the later move counts. */
   move(id: string, index: number): Promise<unknown> {
     const others = this.findings.filter((finding) => finding.id !== id)
-    return this.#moves.get(id).set(placeAt(others, index))
+    return this.#places.get(id).set(placeAt(others, index))
   }
 
+  /** Its place stays, since a colleague who has changed the finding offline may bring it back. */
   remove(id: string): Promise<unknown> {
-    return Promise.all([this.#room.store.delete(findingPrefix + id), this.#moves.get(id).delete()])
+    return this.#room.store.delete(findingPrefix + id)
   }
 
   /** Signs what this page shows now. A change that it has not seen yet, also an offline one, is not signed. */

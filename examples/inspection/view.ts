@@ -10,8 +10,11 @@ const [form, list] = [find('form'), find('#findings')]
 const room = await openRoom('inspections', { askName: true })
 const [report, people] = [new Report(room), observePeople(room)]
 const cards = new Map<string, HTMLFieldSetElement>()
+/** A second tap within this time belongs to the first one, ms. */
+const doubleTapWithin = 600
+let removedAt = Number.NEGATIVE_INFINITY
 
-/** Shows why a write has failed. */
+/** Shows why a write has failed, until the person's next change. */
 function tell(write: Promise<unknown>): void {
   find('#error').textContent = ''
   write.catch((error: Error) => find('#error').replaceChildren(`That was not saved: ${error.message}`))
@@ -27,8 +30,13 @@ function makeCard(id: string): HTMLFieldSetElement {
   find('.up', card).onclick = moveBy(-1)
   find('.down', card).onclick = moveBy(1)
   // This button has a name, so a colleague's lock on the card blocks it too.
-  find('[name=remove]', card).onclick = () => {
-    if (find<HTMLTextAreaElement>('textarea', card).value && !confirm('Remove this finding for all?')) return
+  find('[name=remove]', card).onclick = ({ detail, timeStamp }) => {
+    // The next card has moved under the finger, or the tap has waited behind the question.
+    if (detail > 1 || timeStamp < removedAt + doubleTapWithin) return
+    const text = find<HTMLTextAreaElement>('textarea', card).value.trim()
+    const name = `finding ${[...list.children].indexOf(card) + 1}, "${text.length > 60 ? `${text.slice(0, 60)}…` : text}"`
+    if (text && !confirm(`Remove ${name}, for all?`)) return
+    removedAt = performance.now()
     tell(report.remove(id))
     find('#add').focus()
   }
@@ -70,6 +78,7 @@ bind(form, room, prefix)
 report.onChange(drawFindings)
 report.onChange(drawSignOffs)
 people.subscribe(drawSignOffs)
+form.oninput = () => find('#error').replaceChildren()
 form.onsubmit = (event) => event.preventDefault()
 find('#sign').onclick = () => tell(report.sign())
 find('#add').onclick = () => {

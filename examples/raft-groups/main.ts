@@ -1,4 +1,4 @@
-/** Run with `node scripts/run.mjs examples/raft-groups/main.ts`. */
+/** Run with `node --import ./scripts/resolve.ts examples/raft-groups/main.ts`. */
 import { Cluster } from './cluster.js'
 
 const cluster = new Cluster(['ann', 'bob', 'cid'], 1_000)

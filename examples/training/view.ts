@@ -5,7 +5,8 @@ import { heldOut, spiralTraining } from './spiral.js'
 import { type Model, train } from './training.js'
 
 // Browsers escape quotes in an address, so the name of the room cannot end its own.
-byId('worker').textContent = `node scripts/run.mjs examples/training/worker.ts ${signaling[0]} '${roomName}'`
+byId('worker').textContent =
+  `node --import ./scripts/resolve.ts examples/training/worker.ts ${signaling[0]} '${roomName}'`
 
 const training = spiralTraining(me, say, slowMotion)
 const { epochs, initial, loss } = training

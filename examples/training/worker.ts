@@ -7,7 +7,7 @@ import { train } from './training.js'
 
 const [signaling, name] = process.argv.slice(2)
 if (!signaling || !name) {
-  console.error('usage: node scripts/run.mjs examples/training/worker.ts SIGNALING_URL ROOM')
+  console.error('usage: node --import ./scripts/resolve.ts examples/training/worker.ts SIGNALING_URL ROOM')
   process.exit(2)
 }
 

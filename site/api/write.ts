@@ -7,7 +7,7 @@ export const apiFolder = 'reference/api'
 
 /** The name of an entry's page, without its ending: `react` for `comity/react`. */
 export function pageOfEntry({ name }: Entry): string {
-  return name.replace('comity/', '')
+  return name.replace('comity/', '').replace('/', '-')
 }
 
 /** The text of each page, by its path on the site. */

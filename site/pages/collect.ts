@@ -1,9 +1,8 @@
 /** Collects the site's pages: all of `docs`, and each file of the repository that a page links to. */
-import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import MarkdownIt from 'markdown-it'
 import { root } from '../../scripts/tree.js'
-import { copyTree } from '../../src/command/trees.js'
 import { pagesFolder, publicFolder } from '../folders.js'
 import { isPicture, linkPaths, linksIn, placeOf, targetOf } from './links.js'
 import { fenced } from './markdown.js'
@@ -17,7 +16,7 @@ export function collectPages(): Map<string, string> {
   // The loop also visits the paths that it adds.
   for (const path of paths) {
     if (isPicture(path)) {
-      copyTree(join(root, path), join(publicFolder, placeOf(path)))
+      cpSync(join(root, path), join(publicFolder, placeOf(path)), { recursive: true })
       continue
     }
     const text = markdownOf(path)

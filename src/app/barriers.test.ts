@@ -150,7 +150,7 @@ describe('a ballot in a room of `openRoom`', () => {
   it("gives two tabs of one person one vote, and two with `count: 'peers'`", async () => {
     const { ann, enter, done } = await planMeeting()
     for (const { room } of [ann, await enter('ann')]) await done(room.ballots.respond('', accept))
-    await expect(done(ann.room.ballots.propose('may', 80, { parties: 2 }))).rejects.toThrow('1 users vote')
+    await expect(done(ann.room.ballots.propose('may', 80, { parties: 2 }))).rejects.toThrow('too few users')
     const { votes } = await done(ann.room.ballots.propose('may', 80, { parties: 2, count: 'peers' }))
     expect(votes).toHaveLength(2)
   })

@@ -4,7 +4,7 @@ import { ComityError } from '../client/errors.js'
 import { optionsOf } from '../client/ignored-options.js'
 import type { Room } from '../client/room.js'
 import type { AnyRoom } from './any-room.js'
-import { checkOpened } from './facts.js'
+import { checkOpened, loginOpenings } from './facts.js'
 import type { Door } from './link/door.js'
 import type { Removal } from './list/how-to-remove.js'
 import { namesOf, observePeople } from './people/people.js'
@@ -28,7 +28,7 @@ export interface RemoveOptions {
  * later. A program that uses `join` passes the digits after the link's `-` as the result of its `token`.
  */
 export async function replaceLink<P, S>(room: Room<P, S>): Promise<string> {
-  await doorOf(room).replace()
+  await whenEntered(room, () => doorOf(room).replace())
   return checkOpened(room).link()
 }
 
@@ -37,7 +37,7 @@ export async function replaceLink<P, S>(room: Room<P, S>): Promise<string> {
  * each page. Each browser keeps its copy until its person removes that. Rejects as `replaceLink` does.
  */
 export async function deleteRoom<P, S>(room: Room<P, S>): Promise<void> {
-  await doorOf(room).delete()
+  await whenEntered(room, () => doorOf(room).delete())
 }
 
 /**
@@ -46,9 +46,13 @@ export async function deleteRoom<P, S>(room: Room<P, S>): Promise<void> {
  *
  * The room stays open if the call rejects with `UnsentWorkError`, which it does unless `acceptDataLoss` is true, or with the
  * code `conflict` for another tab that has the room. It also rejects as `forget` does, and with `TypeError` for wrong arguments.
+ *
+ * With the option `login` it also ends the room in the browser's other tabs, and takes the promise of `openRoom` without
+ * waiting for the room. If there are drafts or unsent work, the bar asks the person, and the call rejects only if she stays.
  */
-export async function forgetRoom<P, S>(room: Room<P, S>, options?: RemoveOptions): Promise<void> {
-  await checkOpened(room).forget(checkRemoval(options, 'forgetRoom()'))
+export async function forgetRoom<P, S>(room: Room<P, S> | Promise<Room<P, S>>, options?: RemoveOptions): Promise<void> {
+  const opened = loginOpenings.get(room) ?? checkOpened(room instanceof Promise ? await room : room)
+  await opened.forget(checkRemoval(options, 'forgetRoom()'))
 }
 
 /**
@@ -73,6 +77,10 @@ export function checkRemoval(options: unknown, call: string): Removal {
   if (typeof acceptDataLoss !== 'boolean')
     throw new TypeError(`options.acceptDataLoss: expected a boolean, got ${typeOf(acceptDataLoss)}`)
   return acceptDataLoss ? { acceptDataLoss } : { ifSaved: true }
+}
+
+function whenEntered(room: unknown, run: () => Promise<unknown>): Promise<unknown> {
+  return checkOpened(room).entering?.then(run) ?? run()
 }
 
 function doorOf(room: unknown): Door {

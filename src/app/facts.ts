@@ -3,6 +3,7 @@ import { type EntryPeer, peerOf } from '../client/entry-peer.js'
 import type { AnyRoom } from './any-room.js'
 import type { Door } from './link/door.js'
 import type { Removal } from './list/how-to-remove.js'
+import type { PageLogin } from './login/page-login.js'
 import type { Words } from './words.js'
 
 export interface Opened {
@@ -18,11 +19,22 @@ export interface Opened {
   link(): string
   /** Undefined if the room can have no pass. */
   readonly door: Door | undefined
+  /** Undefined without the option `login`. */
+  readonly login?: PageLogin | undefined
+  /** Set while a first visit has not entered. The room has other facts afterwards, with its door. */
+  readonly entering?: Promise<unknown>
   /** Leaves the room, and takes it off this browser. */
   forget(how: Removal): Promise<void>
 }
 
 const opened = /* @__PURE__ */ new WeakMap<EntryPeer, Opened>()
+
+/** For the promise of `openRoom` with `login`. Drafts and a logout do not wait for the room. */
+export const loginOpenings: WeakMap<object, Pick<Opened, 'forget'> & { readonly login: PageLogin }> =
+  /* @__PURE__ */ new WeakMap()
+
+/** In a split build: by the promise of an `openRoom` that has waited for the later chunk, that of the chunk's own call. */
+export const usualCalls: WeakMap<object, Promise<{ readonly opened: Promise<unknown> }>> = /* @__PURE__ */ new WeakMap()
 
 /** From now on the room's barriers and ballots count people. */
 export function noteOpened(room: AnyRoom, facts: Opened): void {

@@ -17,13 +17,3 @@ export function isTestPage(): boolean {
 
 /** The options of `join` for a room that no person looks at. */
 export const quietly = { until: 'local', warnOfUnsaved: false, linger: 0, onWaiting(): void {} } as const
-
-/** Returns a function that gives the present page its own result of `make`, always the same. */
-export function perPage<T>(make: () => T): () => T {
-  const made = new WeakMap<Page, T>()
-  return () => {
-    const page = presentPage()
-    if (!made.has(page)) made.set(page, make())
-    return made.get(page) as T
-  }
-}

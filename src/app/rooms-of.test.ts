@@ -1,4 +1,5 @@
 import { expect, it, vi } from 'vitest'
+import { everyNth } from '../../test/thorough.js'
 import { createSecret, forget, RoomAuthError, UnsentWorkError } from '../index.js'
 import { inviteLink, nameRoom, type RoomsOptions, roomsOf } from './index.js'
 import { blockedStorage, planVisits, type Storages } from './test-window.js'
@@ -93,7 +94,7 @@ it.each(['the list', 'another room', 'the list after a reload', 'the list withou
   },
 )
 
-it.each([0, 1_000, 8_000])(
+it.each(everyNth([0, 1_000, 8_000], 2))(
   'sends a write that she makes on a silent line beside a colleague, %i ms before she goes to the list',
   async (delay) => {
     const { visit, enter, secret, network, doubles, done, until } = await planBoards()

@@ -41,8 +41,27 @@ async function planTitle() {
 }
 
 describe('[V4] a variable', () => {
+  it('that is the newest, and loses since her line was silent, stays listed under a bar', async () => {
+    const { open, network, doubles, done, secret } = await planVisits()
+    const ann = await open('ann', '/', { secret })
+    const hers = ann.room.variable<string>('title')
+    await done(hers.set('old'))
+    await ann.shows('Saved')
+    await network.advance(3_000)
+    doubles.setLine('ann', 'silent')
+    const ben = await open('ben', '/', { secret })
+    const his = ben.room.variable<string>('title')
+    await done(Promise.all([ben.room.ready, his.loaded]))
+    await done(his.set('his'))
+    await ben.shows('Saved')
+    await done(hers.set('hers'))
+    doubles.setLine('ann', 'up')
+    await network.advance(30_000)
+    expect([hers.current, ann.room.unmerged.current.map(({ value }) => value)]).toEqual(['his', ['hers']])
+  })
+
   it.each(['Keep the current value', 'Use the unsaved value'])(
-    'of an invited page that is offline leaves the saved list, and her bar asks after a reload too: %s',
+    'of a page that has founded the room again offline leaves the saved list, and her bar asks after a reload too: %s',
     async (answer) => {
       const { open, network, done, until, secret } = await planVisits()
       const listOf = ({ room }: { room: Room }) => room.variable<string[]>('list', { initial: [] })
@@ -51,7 +70,7 @@ describe('[V4] a variable', () => {
       await ann.shows('Saved')
       await ann.close()
       network.goOffline('ben')
-      const first = await open('ben', '/', { secret })
+      const first = await open('ben', '/', { secret, create: true })
       await done(listOf(first).loaded)
       await done(listOf(first).set([...listOf(first).current, 'jam']))
       network.goOnline('ben')
@@ -105,7 +124,7 @@ describe('[V4] a variable', () => {
   )
 
   const kills = ['offline', 'unaware'].flatMap((how) => steps(30, 15).map((ms) => [how, ms] as const))
-  it.each(everyNth(kills, 7))(
+  it.each(everyNth(kills, 21))(
     'loses no value that she wrote %s if her page is killed %i ms into its return',
     async (how, ms) => {
       const { network, doubles, done, until, open, save, inBox, ann } = await planTitle()

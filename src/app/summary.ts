@@ -1,11 +1,14 @@
 /** The status line: where this browser's work is, and why the page waits. */
 import { peerOf } from '../client/entry-peer.js'
-import { SignalingError } from '../client/errors.js'
+import { errorOf } from '../client/error-of.js'
+import { IncompatiblePeerError, RemovedError, SignalingError } from '../client/errors.js'
 import { type Observable, ObservableValue } from '../client/observable.js'
 import type { Room } from '../client/room.js'
 import type { Waiting } from '../client/waiting.js'
 import { MailboxError, observeSaving, type SavingStatus } from '../mailbox/index.js'
+import type { Timer } from '../shared/instant.js'
 import type { AnyRoom } from './any-room.js'
+import { followDrafts, hasDrafts, prefixOf } from './drafts.js'
 import { openedOf } from './facts.js'
 import { english, type Words } from './words.js'
 import { followWork, stateOfWork } from './work.js'
@@ -13,9 +16,12 @@ import { followWork, stateOfWork } from './work.js'
 /** Why a page waits, or why its work is not saved. Each is also the key of its text in `Words`. */
 export type Cause =
   | 'failed'
+  | 'notLoggedIn'
+  | 'loginChanged'
   | 'actionWaits'
   | 'offline'
   | 'noServer'
+  | 'turnedAway'
   | 'searching'
   | 'noQuorum'
   | 'noMember'
@@ -29,7 +35,7 @@ export type Cause =
 export interface Summary {
   /** The whole line, such as "Only on this device · You are offline". */
   readonly text: string
-  /** Where this browser's work is, as `observeSaving` tells it. Work that was saved before an outage stays `saved`. */
+  /** Where this browser's work is, as `observeSaving` tells it. Work that was saved before an outage stays `saved`. With a draft it is `local`. */
   readonly state: SavingStatus['state']
   /** The most urgent cause, or null if nothing is in the way. */
   readonly cause: Cause | null
@@ -38,6 +44,20 @@ export interface Summary {
   /** Set beside the cause `failed` if a member has replaced the room's link, or has deleted the room. */
   readonly ended?: 'replaced' | 'deleted'
 }
+
+/** Time between two looks at the server's last answer while the page lacks it, ms. No event tells of a refused dial. */
+const lookEvery = 1_000
+
+/** What a page seems to wait for while its server refuses its socket. */
+const withoutServer: readonly (Cause | null)[] = [
+  'actionWaits',
+  'noServer',
+  'searching',
+  'noQuorum',
+  'noMember',
+  'unreachable',
+  'connecting',
+]
 
 const observed = /* @__PURE__ */ new WeakMap<object, Observable<Summary>>()
 
@@ -58,22 +78,35 @@ function follow(room: AnyRoom): Observable<Summary> {
   const saving = observeSaving(room)
   let why: Waiting | undefined
   let failure: Error | undefined
-  const read = (): Summary => summarize(room, saving.current, why, failure, words)
+  let hasDraft = hasDrafts(prefixOf(room))
+  const read = (): Summary => summarize(room, saving.current, why, failure, words, hasDraft)
   const summary = new ObservableValue(read())
   const end = new AbortController()
+  let timer: Timer | undefined
 
   function update(): void {
     // A ready room has a reason only while a call waits for the mailbox or for signaling.
     if (room.status === 'ready' && !connection.calls.gate?.isWaiting) why = undefined
     const next = read()
     if (!isSame(next, summary.current)) summary.set(next)
+    timer?.cancel()
+    const mayBeRefused = next.cause === 'turnedAway' || withoutServer.includes(next.cause)
+    if (mayBeRefused && !end.signal.aborted && waiting.refusal !== undefined)
+      timer = connection.clock.after(lookEvery, update)
   }
 
   const stopListening = waiting.listen((reason) => {
     why = reason
     update()
   }, update)
+  // The worker tells its silences each second, also if `room.members` stays the same.
+  const stopFollowing = connection.listen({ members: update })
   followWork(room, update, end)
+  followDrafts(() => {
+    hasDraft = hasDrafts(prefixOf(room))
+    update()
+  }, end.signal)
+  openedOf(room)?.login?.standing.subscribe(update, end)
   room.members.subscribe(update)
   for (const type of ['online', 'offline']) globalThis.addEventListener?.(type, update, { signal: end.signal })
   // With dead relays, the reason says only that no member is found. This event names the cause.
@@ -85,7 +118,9 @@ function follow(room: AnyRoom): Observable<Summary> {
     if (status === 'ready') failure = undefined
     if (status !== 'left') return update()
     stopListening()
+    stopFollowing()
     end.abort()
+    timer?.cancel()
     summary.end()
   })
   return summary
@@ -103,8 +138,9 @@ function summarize(
   why: Waiting | undefined,
   failure: Error | undefined,
   words: Words,
+  hasDraft: boolean,
 ): Summary {
-  const state = stateOfWork(room)
+  const state = hasDraft ? 'local' : stateOfWork(room)
   const ended = openedOf(room)?.door?.verdict
   if (ended)
     return {
@@ -114,16 +150,37 @@ function summarize(
       ...(room.error && { error: room.error }),
       ended,
     }
-  const cause = causeOf(room, saving, why, failure)
-  const error = room.error ?? (cause === 'searching' ? failure : saving.error)
-  const word = cause && words[cause]
+  const seen = causeOf(room, saving, why, failure)
+  const refusal = refusalOf(room, seen, saving)
+  const cause = refusal ? 'turnedAway' : seen
+  const error = room.error ?? refusal?.error ?? (cause === 'searching' ? failure : saving.error)
+  const word = refusal ? words.turnedAway(refusal.name) : seen && words[seen]
   const reason = typeof word === 'function' ? word(error as Error) : word
-  const work = words[state === 'local' && !saving.error ? 'stored' : state]
+  const work = words[hasDraft ? 'drafts' : state === 'local' && !saving.error ? 'stored' : state]
   // A page that does not have the room yet must not call it saved.
   const hasRoom = room.members.current.length > 0 && !room.error
   const isOpening = cause === 'connecting' && (state === 'loading' || !hasRoom)
-  const text = isOpening ? words.loading : [hasRoom && work, reason].filter(Boolean).join(' · ') || words.loading
+  const isMissing = (seen === 'offline' || seen === 'noServer') && !mayOpenOffline(room)
+  const where = hasRoom ? work : isMissing && words.notHere
+  const text = isOpening ? words.loading : [where, reason].filter(Boolean).join(' · ') || words.loading
   return { text, state, cause, ...(error && { error }) }
+}
+
+/** The refusal behind that cause, by the server's name for it. */
+function refusalOf(room: AnyRoom, cause: Cause | null, { error }: SavingStatus): { name: string; error: Error } | null {
+  if (!withoutServer.includes(cause) || globalThis.navigator?.onLine === false) return null
+  const ofSocket = peerOf(room).waiting.refusal
+  if (ofSocket) {
+    const { name, message } = ofSocket
+    return { name, error: errorOf({ code: 'signaling', message, details: { servers: [{ refusal: name }] } }) }
+  }
+  return cause === 'noServer' && error instanceof MailboxError && error.refusal ? { name: error.refusal, error } : null
+}
+
+/** True if this browser has the room, or may found it. */
+function mayOpenOffline(room: AnyRoom): boolean {
+  const { variables, mailbox, joining } = peerOf(room)
+  return variables.hadRoom || (mailbox?.mayDraft ?? joining.create)
 }
 
 function causeOf(
@@ -131,13 +188,23 @@ function causeOf(
   { state, error }: SavingStatus,
   why: Waiting | undefined,
   failure: Error | undefined,
-): Cause | null {
+): Exclude<Cause, 'turnedAway'> | null {
   const isReady = room.status === 'ready'
+  const login = openedOf(room)?.login
+  if (login && room.error instanceof RemovedError)
+    return login.standing.current === 'none' ? 'notLoggedIn' : 'loginChanged'
   if (room.error) return 'failed'
   const isOffline = globalThis.navigator?.onLine === false
   // A waiting action would advise a person to go online, which she is.
-  if (!isOffline && error instanceof MailboxError && error.reason === 'unreachable') return 'noServer'
-  if (!isOffline && why && isReady && error instanceof MailboxError && error.reason === 'limit') return 'refused'
+  const isUnreachable = error instanceof MailboxError && error.reason === 'unreachable'
+  if (!isOffline && isUnreachable && !openedOf(room)?.door?.explains(error)) return 'noServer'
+  const isRefused = error instanceof MailboxError && error.refusal === 'unauthorized'
+  if (!isOffline && isRefused && !openedOf(room)?.door?.explains(error)) return 'notLoggedIn'
+  const isObstacle =
+    error instanceof MailboxError
+      ? error.reason !== 'lost' && error.reason !== 'damaged' && !openedOf(room)?.door?.explains(error)
+      : error instanceof IncompatiblePeerError
+  if (!isOffline && why && isReady && isObstacle) return 'refused'
   if (why && isReady) return 'actionWaits'
   if (isOffline) return 'offline'
   // The page is about to go on with another pass, or to say that its link was replaced.
@@ -148,5 +215,15 @@ function causeOf(
   if (why?.reason === 'unreachable') return 'unreachable'
   if (error && (state === 'saved' || state === 'loading')) return 'lostCopy'
   if (error) return error.code === 'conflict' ? 'unmerged' : 'refused'
-  return isReady ? null : 'connecting'
+  return isReady && !waitsForSilent(room) ? null : 'connecting'
+}
+
+/** True if the page needs the room, whose leader or majority is silent. The status says so only seconds later. */
+function waitsForSilent(room: AnyRoom): boolean {
+  const { connection, members, silences } = peerOf(room)
+  const voters = members.filter(({ role }) => role === 'voter')
+  // A peer without a link has no silence, so a hand-over shows nothing.
+  const silent = members.filter(({ role, connected }, i) => role === 'voter' && !connected && silences[i])
+  if (silent.length === 0 || !connection.isWaiting) return false
+  return !room.leader || 2 * silent.length >= voters.length || silent.some(({ peerId }) => peerId === room.leader)
 }

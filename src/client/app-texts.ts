@@ -26,18 +26,18 @@ export function cleanSecret(text: string): string {
 /** Deletes the room's row in the browser's list, its person, and its secret in the tab and the address. */
 export function forgetTexts(name: string, given: string, address: string): void {
   const secret = cleanSecret(given)
-  attempt(() => {
+  withStorage('localStorage', (storage) => {
     // The app has keys of its own, so a row is known by its form.
-    const isRow = (key: string): unknown => key.toLowerCase().includes(secret) && localStorage[key].includes('"isOwn":')
-    const rows = Object.keys(localStorage).filter(isRow)
-    for (const key of rows) localStorage.removeItem(key)
+    const isRow = (key: string): unknown => key.toLowerCase().includes(secret) && storage[key].includes('"isOwn":')
+    const rows = Object.keys(storage).filter(isRow)
+    for (const key of rows) storage.removeItem(key)
     if (rows.length > 0) leaveLink(secret)
   })
-  attempt(() => {
-    for (const key of [tabKeyOf(name), newKey]) if (sessionStorage[key] === secret) sessionStorage.removeItem(key)
+  withStorage('sessionStorage', (storage) => {
+    for (const key of [tabKeyOf(name), newKey]) if (storage[key] === secret) storage.removeItem(key)
   })
   // A browser that has answered the question for a name has stored its user.
-  forgetUser(address, Boolean(attempt(() => localStorage[userKeyOf(address)])))
+  forgetUser(address, Boolean(withStorage('localStorage', (storage) => storage[userKeyOf(address)])))
   for (const listener of forgetListeners) listener(secret, address)
 }
 
@@ -47,12 +47,12 @@ export function forgetTexts(name: string, given: string, address: string): void 
  */
 export function forgetUser(address: string, isAsked: boolean): void {
   const key = userKeyOf(address)
-  attempt(() => sessionStorage.removeItem(key))
-  attempt(() => {
-    localStorage.removeItem(key)
+  withStorage('sessionStorage', (storage) => storage.removeItem(key))
+  withStorage('localStorage', (storage) => {
+    storage.removeItem(key)
     if (!isAsked) return
-    localStorage.removeItem(lastNameKey)
-    localStorage.setItem(key, crypto.randomUUID())
+    storage.removeItem(lastNameKey)
+    storage.setItem(key, crypto.randomUUID())
   })
 }
 
@@ -62,11 +62,23 @@ export function leaveLink(secret: string): void {
     history.replaceState(history.state, '', location.href.replace(/#.*/, ''))
 }
 
-/** A storage may be blocked, full or missing. */
-function attempt(use: () => unknown): unknown {
+/** Deletes the keys of `localStorage` that begin with this. */
+export function removeTexts(prefix: string): void {
+  withStorage('localStorage', (storage) => {
+    for (const key of Object.keys(storage)) if (key.startsWith(prefix)) storage.removeItem(key)
+  })
+}
+
+/** `localStorage` belongs to the browser, and `sessionStorage` to the tab. */
+export type Place = 'localStorage' | 'sessionStorage'
+
+/** Returns the result of `use`, or null if that storage is blocked, full or missing. */
+export function withStorage<T>(place: Place, use: (storage: Storage) => T): T | null {
+  // Node's storages belong to no page, and it warns at the first read of `localStorage`.
+  if (typeof document === 'undefined') return null
   try {
-    return use()
+    return use(globalThis[place])
   } catch {
-    return undefined
+    return null
   }
 }

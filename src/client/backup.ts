@@ -15,7 +15,10 @@ import type { VariableMap } from './variables/map.js'
 export interface ImportResult {
   /** The number of keys, counters, variables and Yjs documents that were written. */
   readonly written: number
-  /** The names of those that existed, and were left as they are. The room's own list of deleted games is not named. */
+  /**
+   * The names of those that existed and were left as they are, of the Yjs documents in which deleted content stays
+   * deleted, and of the keys of tickets that were left out. The room's own list of deleted games is not named.
+   */
   readonly skipped: readonly string[]
 }
 
@@ -57,11 +60,18 @@ export async function importRoom(
   if (!(data instanceof Uint8Array)) throw new TypeError('data: expected a Uint8Array or an ArrayBuffer')
   if (data.length > exportBytesMax)
     throw new LimitExceededError(`data: an export has at most ${exportBytesMax} bytes`, 'exportBytes', exportBytesMax)
-  const { overwrite = false } = optionsOf(options, 'room.import()', 'overwrite')
+  const { overwrite = false, tickets = false } = optionsOf(options, 'room.import()', 'overwrite, tickets')
   if (typeof overwrite !== 'boolean') throw new TypeError('options.overwrite: expected a boolean')
+  if (typeof tickets !== 'boolean') throw new TypeError('options.tickets: expected a boolean')
   await scope.ask({ type: 'import.check', consistency: 'local', data }, 'wait')
-  const plan = await scope.ask({ type: 'import.plan', data, overwrite, variables: await currentValues(scope, all) })
-  const documents = yjs.check(plan.documents)
+  const plan = await scope.ask({
+    type: 'import.plan',
+    data,
+    overwrite,
+    tickets,
+    variables: await currentValues(scope, all),
+  })
+  const documents = await yjs.planImport(yjs.check(plan.documents))
   const skipped = [...plan.skipped]
   let written = 0
 
@@ -91,9 +101,13 @@ export async function importRoom(
       return all.get(name).set(decodeValue(value))
     }),
   )
-  for (const [name, updates] of documents) await yjs.merge(name, updates)
+  for (const { name, updates, isWhole } of documents) {
+    await yjs.merge(name, updates)
+    if (isWhole) written += 1
+    else skipped.push(name)
+  }
   return {
-    written: written + documents.size,
+    written,
     skipped: skipped.filter((name) => !name.startsWith(deletedPrefix) && !isPerson(name)),
   }
 }

@@ -55,11 +55,7 @@ it('the full times are those at which a count of the slots reaches the capacity'
   )
 })
 
-describe.each([3, 4])('in machine version %i', (version) => {
-  beforeEach(() => {
-    room = roomAt(version, 'ann', 'bob')
-  })
-
+describe('book()', () => {
   it('only one of two pages books what both saw free', async () => {
     store(slot(0, 10), slot(20, 30))
     const both = [calendarOf().book(slot(19, 20)), calendarOf({}, 'bob').book(slot(10, 20))]
@@ -112,12 +108,6 @@ it('move() does not bring back a booking that is cancelled meanwhile', async () 
   const moving = calendarOf().move(key, slot(1, 2))
   room.script.send(room.sessions.bob, { type: 'store.delete', key, fence: null })
   await expect(moving).rejects.toThrow('does not exist')
-})
-
-it('[F5] move() is refused below machine version 4', async () => {
-  room = roomAt(3, 'ann', 'bob')
-  const { key } = await calendarOf().book(slot(0, 1))
-  await expect(calendarOf().move(key, slot(1, 2))).rejects.toMatchObject({ name: 'IncompatiblePeerError' })
 })
 
 it('a booking that does not fit into the store changes nothing', async () => {

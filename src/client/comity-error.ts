@@ -1,7 +1,7 @@
 import type { FailureCode } from '../shared/failure.js'
 
-/** The codes of failures, and those of `comity/reducer`, whose errors never leave their page. */
-type ErrorCode = FailureCode | 'action-refused' | 'reducer'
+/** The codes of failures, and those of `comity/reducer` and `comity/records`, whose errors never leave their page. */
+type ErrorCode = FailureCode | 'action-refused' | 'reducer' | 'record'
 
 /**
  * Base class of all errors of this library. Wrong arguments throw `TypeError` and `RangeError`

@@ -135,8 +135,7 @@ export interface Election {
    * highest score leads at once, of equal ones the first that stood. A page that has stopped leading
    * has to stand again.
    *
-   * Rejects with `LimitExceededError`, `IncompatiblePeerError` while an older member of the room does
-   * not know elections, `NoQuorumError`, `RoomLeftError` and the reason of the signal.
+   * Rejects with `LimitExceededError`, `NoQuorumError`, `RoomLeftError` and the reason of the signal.
    */
   stand<A = Value>(options?: StandOptions<A> & Storing<A>): Promise<Leadership>
   /**

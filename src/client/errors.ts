@@ -17,8 +17,8 @@ export class NoQuorumError extends ComityError {
   readonly missing: readonly string[]
 
   constructor(missing: readonly string[], message?: string) {
-    const why = missing.length > 0 ? `${missing.length} of its voters cannot be reached` : 'no other peer answers'
-    super('no-quorum', message ?? `the room has no quorum: ${why}`, { retryable: true })
+    const why = missing.length > 0 ? `${missing.length} cannot be reached` : 'no other one answers'
+    super('no-quorum', message ?? `too few of the room's members are online: ${why}`, { retryable: true })
     this.missing = missing
   }
 }
@@ -148,7 +148,10 @@ export class WorkerBlockedError extends ComityError {
   }
 }
 
-/** An option contradicts how this page has joined the room, or how this browser has stored it. */
+/**
+ * An option contradicts how this page has joined the room, or how this browser has stored it. In Node, `create` is
+ * missing for a room that no member can bring.
+ */
 export class OptionsMismatchError extends ComityError {
   override readonly name = 'OptionsMismatchError'
   /** The name of the option that differs. */

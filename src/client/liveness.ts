@@ -5,6 +5,7 @@ export interface Liveness {
   /**
    * True while the room has a quorum and this peer has caught up with it. False: the view is the
    * last known state, which can be hours old. Subscribers hear of each change, except at `leave()`.
+   * Offline, the view of an edit's lock is live while another tab of this browser holds it.
    *
    * Each view of a room has it. It is not enumerable, so a spread, JSON and `toEqual` leave it out.
    *

@@ -9,14 +9,7 @@ import { isTaskOf, taskPrefixOf } from '../shared/task-keys.js'
 import { decodeValue, type Storable, type Value } from '../shared/value.js'
 import { unlessAborted } from './aborted.js'
 import { checkDuration, checkInteger, checkMembers } from './arguments.js'
-import {
-  ComityError,
-  IncompatiblePeerError,
-  OutcomeUnknownError,
-  StaleFenceError,
-  StorageError,
-  TaskLostError,
-} from './errors.js'
+import { ComityError, OutcomeUnknownError, StaleFenceError, StorageError, TaskLostError } from './errors.js'
 import { Hold, type HoldEvents, type HoldSource, type HoldState, holdOf, usualLease } from './holds/hold.js'
 import { checkFunction, checkOnError, repeat, whileInRoom } from './holds/loop.js'
 import { observePart } from './holds/observe.js'
@@ -143,9 +136,8 @@ export interface WorkQueue<T = Value> {
    * Resolves with the oldest free task, and waits if there is none. Of the waiting pages the one
    * with the fewest tasks is served first. Call it three times to work on three tasks at once.
    *
-   * Rejects with `LimitExceededError` if 1,024 calls wait in the room, `IncompatiblePeerError` while
-   * an older member does not know queues, `NoQuorumError`, `RoomLeftError` and the reason of the
-   * signal.
+   * Rejects with `LimitExceededError` if 1,024 calls wait in the room, `NoQuorumError`, `RoomLeftError` and the
+   * reason of the signal.
    *
    * - The tasks of one transaction are handed out in the order of their keys.
    * - A page's tasks are counted over all queues. Among pages with equally many, the one that has
@@ -233,15 +225,11 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
       try {
         await task.start({ prefix: task.key.startsWith(own) ? own : task.key, ...terms }, bounds, lease)
       } catch (error) {
-        if (error instanceof IncompatiblePeerError)
-          this.#warn('gives each task five tries without a delay, until every member of the room is updated.')
-        else {
-          task.giveBack()
-          if (error instanceof ComityError && error.code === 'lock-lost') continue
-          // L3: a new host may follow a lost write. If none does, the next request rejects.
-          if (error instanceof StorageError && error.reason === 'failed') continue
-          throw error
-        }
+        task.giveBack()
+        if (error instanceof ComityError && error.code === 'lock-lost') continue
+        // L3: a new host may follow a lost write. If none does, the next request rejects.
+        if (error instanceof StorageError && error.reason === 'failed') continue
+        throw error
       }
       if (!task.signal.aborted) return task
     }
@@ -315,11 +303,6 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
       return { waiting, delayed, taken, resting }
     }
     return observePart(this.#scope, 'queue', this.prefix, show)
-  }
-
-  #warn(text: string): void {
-    const warning = `comity: the queue ${JSON.stringify(this.prefix)} ${text}`
-    this.#scope.once(warning, () => console.warn(warning))
   }
 }
 

@@ -5,7 +5,7 @@ import { pingFrame } from '../signaling/stream-frame.js'
 import { enterMessage } from '../signaling/test-kit.js'
 import { createServerObject, deleteMailbox, worker } from './index.js'
 import { readOptions } from './options.js'
-import { startSignaling } from './signaling.js'
+import { isUnkept, startSignaling } from './signaling.js'
 import { WorkerSocket } from './socket.js'
 
 afterEach(() => {
@@ -21,6 +21,8 @@ it.each([
   ['origins', { origins: 'https://*.example.org' }],
   ['origins', { origins: ['example.org'] }],
   ['authorize', { authorize: 'key' }],
+  ['identify', { identify: vi.fn(), authorize: vi.fn() }],
+  ['origins', { identify: vi.fn(), origins: ['*'] }],
   ['revocable', { revocable: 1 }],
   ['revocable', { revocable: true, authorize: () => true }],
   ['iceServers', { iceServers: [{ urls: 'example.org' }] }],
@@ -157,4 +159,21 @@ it.each([
   vi.clearAllTimers()
   vi.setSystemTime(deployedAt + laterMs)
   expect('unsureMs' in visit('ben').answer).toBe(waits)
+})
+
+it('[X16] knows the rooms of keepers without a run, and vouches for none if its storage fails', () => {
+  vi.useFakeTimers()
+  let note = ''
+  const notes = { readNote: () => note, writeNote: vi.fn((_: string, text: string) => (note = text)) }
+  expect(isUnkept(notes, 'room')).toBe(true)
+  const { socket, fire } = openSocket()
+  startSignaling(notes, readOptions({}), () => {}).accept(socket, { url: '/signal', headers: {}, address: '127.0.0.1' })
+  const keeper = enterMessage('room', 'keeper', { browserId: 'keeper-disk' })
+  for (const message of [keeper, { type: 'register', roomId: 'id', existing: true }])
+    fire('message', { data: JSON.stringify(message) })
+  expect([isUnkept(notes, 'room'), isUnkept(notes, 'other')]).toEqual([false, true])
+  vi.spyOn(notes, 'readNote').mockImplementation(() => {
+    throw new Error('no quota')
+  })
+  expect(isUnkept(notes, 'other')).toBe(false)
 })

@@ -5,9 +5,10 @@ import {
   type Limits,
   type MailboxLimits,
 } from '../signaling/mailbox/limits.js'
-import type { Authorize, IceServer } from '../signaling/public.js'
+import type { Authorize, IceServer, Identify } from '../signaling/public.js'
 import { IceOffer } from '../signaling/server/ice.js'
 import { completeLimits, type SignalingLimits } from '../signaling/server/limits.js'
+import { checkBesideIdentify } from '../signaling/server/logins.js'
 import { allowOrigins } from '../signaling/server/origins.js'
 import { isRevocable } from '../signaling/server/revocable.js'
 
@@ -16,6 +17,8 @@ export interface ServerObjectOptions {
   origins?: readonly string[]
   /** Called when a client enters a room or uses its mailbox. Only `true` lets it in. `requireToken` makes such a hook. */
   authorize?: Authorize
+  /** Gives a request's login, as for `createSignalingServer`. It excludes `authorize`. The object stores the key of the secrets. */
+  identify?: Identify
   /** STUN and TURN servers for the pages. A Worker has no UDP, so it answers no STUN itself. Default: none. */
   iceServers?: readonly IceServer[]
   limits?: Partial<SignalingLimits>
@@ -23,7 +26,7 @@ export interface ServerObjectOptions {
   mailbox?: { limits?: MailboxLimits }
   /**
    * Whether each member of a private room can replace its link, or delete it for everyone. Stored passes count either way.
-   * Default: true without `authorize`, which excludes it.
+   * Default: true without `authorize` and `identify`, which exclude it.
    */
   revocable?: boolean
 }
@@ -31,6 +34,7 @@ export interface ServerObjectOptions {
 export interface Settings {
   readonly allowsOrigin: (origin: string) => boolean
   readonly authorize: Authorize | undefined
+  readonly identify: Identify | undefined
   readonly ice: IceOffer
   readonly limits: SignalingLimits
   readonly mailboxLimits: Limits
@@ -47,16 +51,19 @@ const mailboxDefaults: Limits = {
 
 /** Throws TypeError or RangeError, with the name of the option. */
 export function readOptions(options: ServerObjectOptions): Settings {
-  checkNames('options', options, ['origins', 'authorize', 'iceServers', 'limits', 'mailbox', 'revocable'])
-  const { origins = [], authorize, iceServers = [], mailbox = {} } = options
+  checkNames('options', options, ['origins', 'authorize', 'identify', 'iceServers', 'limits', 'mailbox', 'revocable'])
+  const { origins = [], authorize, identify, iceServers = [], mailbox = {} } = options
   checkNames('mailbox', mailbox, ['limits'])
   if (!Array.isArray(origins)) throw new TypeError(`origins: expected an array, got ${typeof origins}`)
   if (authorize !== undefined && typeof authorize !== 'function')
     throw new TypeError(`authorize: expected a function, got ${typeof authorize}`)
+  const allowsOrigin = allowOrigins(origins)
+  if (identify !== undefined) checkBesideIdentify(options, allowsOrigin)
   const limits = completeLimits(options.limits)
   return {
-    allowsOrigin: allowOrigins(origins),
+    allowsOrigin,
     authorize,
+    identify,
     ice: new IceOffer(iceServers, undefined, limits.turnCredentialMs),
     limits,
     mailboxLimits: completeMailboxLimits(mailbox.limits, mailboxDefaults),

@@ -6,6 +6,8 @@ import { attendeesOf } from '../signaling/rooms/attendance.js'
 import { MemoryBackend } from '../signaling/rooms/memory-backend.js'
 import type { SavedRooms } from '../signaling/rooms/state-file.js'
 import type { Member } from '../signaling/server/connection.js'
+import type { Logins } from '../signaling/server/logins.js'
+import type { OnRefusal } from '../signaling/server/refusal-warnings.js'
 import { SignalingService } from '../signaling/server/service.js'
 import type { SqlBoxes } from './boxes.js'
 import type { Settings } from './options.js'
@@ -23,7 +25,14 @@ const staleAfterMs = renewEveryMs + 60_000
 type Notes = Pick<SqlBoxes, 'readNote' | 'writeNote'>
 
 /** Calls `onEnd` when the run has ended itself. Any timer would keep the object in memory, which Cloudflare bills. */
-export function startSignaling(boxes: Notes, settings: Settings, onEnd: () => void, passes?: Passes): SignalingService {
+export function startSignaling(
+  boxes: Notes,
+  settings: Settings,
+  onEnd: () => void,
+  passes?: Passes,
+  logins?: Logins,
+  onRefusal?: OnRefusal,
+): SignalingService {
   const { limits, authorize } = settings
   const note = new RoomsNote(boxes)
   const saved = note.read()
@@ -41,6 +50,8 @@ export function startSignaling(boxes: Notes, settings: Settings, onEnd: () => vo
     backend,
     authorize,
     passes,
+    logins,
+    onRefusal,
     relays: true,
     ice: () => (servers.length > 0 ? { servers } : null),
   })
@@ -54,6 +65,16 @@ export function startSignaling(boxes: Notes, settings: Settings, onEnd: () => vo
     void service.close()
   }, lookEveryMs)
   return service
+}
+
+/** Whether no keeper has the room. It goes by the note, since a page may ask before any socket has begun a run. */
+export function isUnkept(boxes: Notes, room: string): boolean {
+  try {
+    const { kept = [] }: Partial<SavedRooms> = JSON.parse(boxes.readNote('rooms') || '{}')
+    return kept.every(([name]) => name !== room)
+  } catch {
+    return false
+  }
 }
 
 /** Takes the place of Node's state file. It is written at each change, since an object ends without a warning. */

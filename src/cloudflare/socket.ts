@@ -25,13 +25,15 @@ export class WorkerSocket extends EventEmitter implements ServerSocket {
   readonly #limits: SignalingLimits
   /** The frames that have arrived during a pause. */
   readonly #held = new FrameQueue<Frame>()
+  readonly #onRefusal: ((reason: Refusal) => void) | undefined
   #isPaused = false
   #heardAt = Date.now()
   /** The bytes sent since the client's last frame other than a ping. A page that reads acknowledges its packets. */
   #unansweredBytes = 0
 
-  constructor(socket: RuntimeSocket, limits: SignalingLimits) {
+  constructor(socket: RuntimeSocket, limits: SignalingLimits, onRefusal?: (reason: Refusal) => void) {
     super()
+    this.#onRefusal = onRefusal
     this.#socket = socket
     this.#limits = limits
     socket.binaryType = 'arraybuffer'
@@ -103,6 +105,7 @@ export class WorkerSocket extends EventEmitter implements ServerSocket {
   }
 
   #refuse(reason: Refusal): void {
+    this.#onRefusal?.(reason)
     this.close(refusals[reason], reason)
   }
 

@@ -3,6 +3,7 @@ import { answerOf } from '../signaling/mailbox/handler.js'
 import { mayHavePass, unknownNameMessage } from '../signaling/mailbox/passes.js'
 import { isMailboxUrl } from '../signaling/mailbox-protocol.js'
 import { roomLengthMax } from '../signaling/protocol.js'
+import { idOf } from '../signaling/server/logins.js'
 import type { Fetcher } from './platform.js'
 
 /** The Worker's bindings. `COMITY` is that of the class from `createServerObject`. */
@@ -10,8 +11,9 @@ export interface WorkerEnv {
   readonly COMITY: { getByName(name: string): Fetcher }
 }
 
-/** No client's request reaches the object with this URL. */
+/** No client's request reaches the object with these URLs. */
 export const deletionUrl = 'https://comity.invalid/delete-mailbox'
+export const recheckUrl = 'https://comity.invalid/recheck'
 
 /**
  * The default export of a Worker. It passes sockets and mailbox requests at `/signal` to the object, and answers each
@@ -48,6 +50,13 @@ export async function deleteMailbox(env: WorkerEnv, address: string): Promise<vo
     throw new TypeError('address: expected the name of an open room, or the roomAddress of a private one')
   const { ok } = await objectOf(env).fetch(new Request(deletionUrl, { method: 'POST', body: JSON.stringify(address) }))
   if (!ok && !mayHavePass(address)) throw new TypeError(unknownNameMessage)
+}
+
+/** As `recheck` of Node's server. Rejects with TypeError for a bad user, or an object without `identify`. */
+export async function recheck(env: WorkerEnv, user: string | number | bigint): Promise<void> {
+  const body = JSON.stringify(idOf(user, 'user'))
+  const { ok } = await objectOf(env).fetch(new Request(recheckUrl, { method: 'POST', body }))
+  if (!ok) throw new TypeError('recheck: expected a server object with identify')
 }
 
 /** Whether the request asks for a WebSocket. */

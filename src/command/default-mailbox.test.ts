@@ -1,8 +1,13 @@
+import { once } from 'node:events'
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Readable } from 'node:stream'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
+import { everyNth } from '../../test/thorough.js'
 import { httpStorage } from '../mailbox/storage/http.js'
+import { lockDirectory } from '../signaling/mailbox/directory-lock.js'
 import { box, copyOf, put } from '../signaling/mailbox/test-mailbox.js'
+import { within } from '../signaling/test-kit.js'
 import { buildProgram, type Program } from './test-program.js'
 
 const copy = copyOf('copy')
@@ -33,13 +38,18 @@ async function start(args: readonly string[], environment: Record<string, string
   return { host, stop, storage: httpStorage({ url: `ws://${host}/signal`, address: 'trip' }) }
 }
 
-it.each([
-  ['signal', '.mailbox/serve'],
-  ['serve dist --http', '.mailbox/serve'],
-  ['signal --keep rooms', '.mailbox/serve'],
-  ['signal --state rooms.json', 'rooms.mailbox'],
-  ['serve dist --http --state rooms.json --mailbox boxes', 'boxes'],
-])('[X5] comity %s keeps copies in %s over a restart, and names that folder', async (command, folder) => {
+it.each(
+  everyNth(
+    [
+      ['signal', '.mailbox/serve'],
+      ['serve dist --http', '.mailbox/serve'],
+      ['signal --keep rooms', '.mailbox/serve'],
+      ['signal --state rooms.json', 'rooms.mailbox'],
+      ['serve dist --http --state rooms.json --mailbox boxes', 'boxes'],
+    ],
+    3,
+  ),
+)('[X5] comity %s keeps copies in %s over a restart, and names that folder', async (command, folder) => {
   const first = await start(command.split(' '))
   await put(first.storage, copy)
   expect(await first.stop()).toContain(`ailboxes are in ${join(project, folder)}\n`)
@@ -80,11 +90,22 @@ it('starts without mailboxes where it cannot make their folder, and says why', a
   expect(await stop()).toMatch(/EEXIST.*--mailbox/)
 })
 
-it('leaves the folder to the server that is using it', async () => {
-  await put((await start(['signal'])).storage, copy)
-  const { storage, stop } = await start(['signal'])
-  await expect(storage.list(box)).rejects.toMatchObject({ reason: 'no-mailbox' })
-  expect(await stop()).toMatch(/another server \(process \d+\) uses .*--mailbox/)
+it.each([
+  ['signal', 'signal', '.mailbox/serve'],
+  ['signal --state rooms.json', 'signal --mailbox ./rooms.mailbox/', 'rooms.mailbox'],
+])('after comity %s, comity %s waits for the folder, and then has its copies', async (first, second, folder) => {
+  const old = await start(first.split(' '))
+  const next = program.runIn(project, second.split(' '), { PORT: '0', HOST: '127.0.0.1' })
+  await within(once(next.child.stderr as Readable, 'data'), 'a warning')
+  await put(old.storage, copy)
+  expect(next.output).toEqual({ stdout: '', stderr: expect.stringMatching(/another server uses .*Waiting up to 30 s/) })
+  await old.stop()
+  await next.firstLine()
+  const storage = httpStorage({ url: next.output.stdout.trim(), address: 'trip' })
+  expect(await storage.get(box, copy.id)).toEqual(copy.bytes)
+
+  const late = lockDirectory(join(project, folder), 0)
+  await expect(late).rejects.toThrow(/another server still uses .*--mailbox/)
 })
 
 it.each([

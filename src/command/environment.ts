@@ -16,6 +16,7 @@ const texts = [
   'ICE_SERVERS',
   'COMITY_REDIS_URL',
   'COMITY_SECRET',
+  'COMITY_IDENTIFY',
 ]
 const paths = ['COMITY_MAILBOX', 'STATE_FILE', 'TURN_SECRET_FILE']
 

@@ -23,8 +23,8 @@ export interface FreeRequest {
 }
 
 /**
- * Resolves with the server's answer. A server of 0.4.0 or earlier remembers no keeper, which gives `unknown`. Rejects
- * with an `Error` that names the cause if the server refuses the client or does not answer.
+ * Resolves with the server's answer. Rejects with an `Error` that names the cause if the server refuses the client or
+ * does not answer.
  */
 export function freeName(url: string, { address, browserId, token, signal }: FreeRequest): Promise<Freeing> {
   const socket = new WebSocket(url)
@@ -55,7 +55,6 @@ export function freeName(url: string, { address, browserId, token, signal }: Fre
       const parsed = parseServerMessage(data.toString())
       if (!parsed.ok) reject(new Error('is no signaling server'))
       else if (parsed.message.type === 'error') reject(new Error(`${parsed.message.code}: ${parsed.message.message}`))
-      else resolve('unknown')
     })
     socket.on('close', (code, bytes) => {
       const reason = bytes.toString()

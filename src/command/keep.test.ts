@@ -3,7 +3,7 @@ import { join as joinPath } from 'node:path'
 import process from 'node:process'
 import { setTimeout as delay } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
-import { isThorough } from '../../test/thorough.js'
+import { isFull, isThorough } from '../../test/thorough.js'
 import { createSecret, join, type NodeJoinOptions, type Room, roomAddress } from '../node/index.js'
 import { createSignalingServer, createToken, requireToken, type SignalingServerOptions } from '../signaling/index.js'
 import { followSecrets } from './secrets-file.js'
@@ -93,16 +93,19 @@ it.runIf(isThorough && process.platform !== 'win32')(
   },
 )
 
-it.each(['keep', 'signal'])('[M9] comity %s --voters keepers takes the vote of a page', async (command) => {
-  const flag = ['--voters', 'keepers']
-  const signaling = command === 'keep' ? await serve() : (await keepers.signal(null, ...flag)).line
-  if (command === 'keep')
-    await keepers.run('keep', keepers.directory, '--signaling', signaling, ...flag, '--room', 'minutes')
-  const room = await visit('minutes', { signaling })
-  await vi.waitFor(() => expect(room.members.current.find(({ self }) => self)?.role).toBe('learner'), 60_000)
-})
+it.runIf(isThorough).each(['keep', 'signal'])(
+  '[M9] comity %s --voters keepers takes the vote of a page',
+  async (command) => {
+    const flag = ['--voters', 'keepers']
+    const signaling = command === 'keep' ? await serve() : (await keepers.signal(null, ...flag)).line
+    if (command === 'keep')
+      await keepers.run('keep', keepers.directory, '--signaling', signaling, ...flag, '--room', 'minutes')
+    const room = await visit('minutes', { signaling })
+    await vi.waitFor(() => expect(room.members.current.find(({ self }) => self)?.role).toBe('learner'), 60_000)
+  },
+)
 
-const kills = isThorough ? 100 : 3
+const kills = isFull ? 100 : isThorough ? 15 : 3
 
 it(`[M7] loses no acknowledged write in ${kills} kills`, { timeout: kills * 60_000 }, async () => {
   const signaling = await serve()

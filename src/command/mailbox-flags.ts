@@ -34,7 +34,7 @@ ${Object.entries(defaultMailboxLimits)
 export async function readMailbox(
   given: ReturnType<typeof readFlags<typeof mailboxFlags>>,
   { COMITY_MAILBOX }: NodeJS.ProcessEnv,
-  { stateFile, port, redis }: SignalingServerOptions & { port: number },
+  { stateFile, redis }: SignalingServerOptions,
   warn: (line: string) => void,
 ): Promise<Pick<SignalingServerOptions, 'mailbox'> & WithPassDirectory> {
   const { mailbox: named = COMITY_MAILBOX, 'mailbox-limit': texts = [], 'no-mailbox': isOff } = given
@@ -46,7 +46,7 @@ export async function readMailbox(
     if (texts.length > 0) throw new UsageError('--mailbox-limit: expected a server with mailboxes')
     return passesIn(named || defaultMailboxOf(stateFile))
   }
-  const directory = named ?? (await prepareDefaultMailbox(stateFile, port, warn))
+  const directory = named ?? (await prepareDefaultMailbox(stateFile, warn))
   return directory === undefined ? passesIn(defaultMailboxOf(stateFile)) : { mailbox: { directory, limits } }
 }
 

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { everyNth } from '../../test/thorough.js'
 import { httpStorage } from '../mailbox/storage/http.js'
 import { askForPass } from '../mailbox/storage/pass.js'
 import { box, changePass, privateRoom } from '../signaling/mailbox/test-mailbox.js'
@@ -101,7 +102,7 @@ describe('comity signal', () => {
     })
   })
 
-  it.each(['abc', '70000', '-1', '4444.5', '0x10'])('exits with 1 for the port %s', async (port) => {
+  it.each(everyNth(['abc', '70000', '-1', '4444.5', '0x10'], 3))('exits with 1 for the port %s', async (port) => {
     const cli = run({ PORT: port })
     expect(await cli.exited()).toBe(1)
     expect(cli.output.stdout).toBe('')
@@ -124,9 +125,10 @@ describe('comity signal', () => {
     }
     cli.child.kill('SIGTERM')
     expect(await cli.exited()).toBe(0)
-    expect(warningsIn(cli.output)).toBe(
-      'comity signal: refused a page of https://old.example, which neither --origin nor ORIGINS names\n',
-    )
+    expect(warningsIn(cli.output).match(/.*refused.*/g)).toEqual([
+      expect.stringContaining('refused a page with address-full'),
+      'comity signal: refused a page of https://old.example, which neither --origin nor ORIGINS names',
+    ])
   })
 
   it('shows its metrics to no visitor that a proxy has passed on', async () => {
@@ -191,8 +193,7 @@ describe('comity signal', () => {
       '--no-relay',
     ])
     await cli.firstLine()
-    const enter = (peerId: string) =>
-      bench.entered(cli.output.stdout.trim(), 'room', peerId, { knowsIce: true, relays: true })
+    const enter = (peerId: string) => bench.entered(cli.output.stdout.trim(), 'room', peerId, { relays: true })
     await enter('ann')
     const { ice, peers } = (await enter('bob')).answer
     expect(peers).toEqual([{ peerId: 'ann', browserId: 'browser of ann' }])

@@ -16,6 +16,7 @@ import type { Site } from '../signaling/server/site.js'
 import { requireToken } from '../signaling/server/token.js'
 import { prepareDefaultState, type ServerCommand } from './default-state.js'
 import { readEnvironment } from './environment.js'
+import { identifyAt, identifyHelp } from './identify.js'
 import { keepFlags, keepHelp, readKeep } from './keep-flags.js'
 import { readKeyFile, readTokenKey } from './key-file.js'
 import { describeMailbox, mailboxFlags, mailboxHelp, readMailbox, readRevocable } from './mailbox-flags.js'
@@ -32,6 +33,7 @@ export const flags = {
   path: { type: 'string' },
   origin: { type: 'string', multiple: true },
   'token-key-file': { type: 'string' },
+  identify: { type: 'string' },
   state: { type: 'string' },
   redis: { type: 'string' },
   'redis-prefix': { type: 'string' },
@@ -60,6 +62,7 @@ export const flagsHelp = (
   --token-key-file FILE
                        lets in only pages with a token of this
                        key: see comity token --help               COMITY_TOKEN_KEY (the key itself)
+${identifyHelp}
   --state FILE         keeps the ids of rooms there, so that they outlive
                        a restart of this server                   STATE_FILE, default in ${tmpdir()}
   --redis URL          keeps the rooms in Redis or Valkey, so that several
@@ -92,7 +95,7 @@ Runs a signaling server: it introduces browsers to each other, relays between th
 that cannot connect, and stores a sealed copy of each room in a mailbox.
 Prints its URL. GET /healthz tells that it runs. GET /metrics answers only on loopback.
 
-${flagsHelp('every path', 'default all')}`
+${flagsHelp('every path', `default all,\n${' '.repeat(66)}or its own with --identify`)}`
 
 /** Runs the server until the process gets SIGINT or SIGTERM. Resolves once it listens. */
 export async function signal(args: readonly string[]): Promise<void> {
@@ -119,7 +122,11 @@ export async function readServerOptions(
   const environment = readEnvironment()
   const named = readOptions(given, environment, warn)
   const { stateFile: namedFile, ...options } = { ...named, ...(await readMailbox(given, environment, named, warn)) }
-  const stateFile = options.redis ? '' : (namedFile ?? (await prepareDefaultState(command, options.port, warn)))
+  if (options.identify && !options.mailbox)
+    throw new UsageError('--identify: expected a server with mailboxes, since a room with logins has one')
+  // The system empties the temporary folder, so a server with logins keeps its state beside its mailboxes.
+  const hasPlace = options.redis || (options.identify && !namedFile)
+  const stateFile = hasPlace ? '' : (namedFile ?? (await prepareDefaultState(command, options.port, warn)))
   return {
     ...options,
     ...readRevocable(given, environment, options),
@@ -160,10 +167,17 @@ function readOptions(
   const secretFile = given['turn-secret-file'] ?? (TURN_SECRET_FILE || undefined)
   const tokenKey = readTokenKey(given['token-key-file'], process.env)
   const redis = readRedis(given, environment, warn)
+  // An empty one is refused: a failed script must not open the server.
+  const backend = given.identify ?? environment['COMITY_IDENTIFY']
+  if (backend !== undefined && tokenKey !== undefined)
+    throw new UsageError('--identify: expected no --token-key-file or COMITY_TOKEN_KEY, since it takes their place')
   return {
     port,
     ...(redis && { redis }),
     ...(tokenKey === undefined ? {} : { authorize: requireToken(tokenKey) }),
+    ...(backend !== undefined && {
+      identify: identifyAt(given.identify === undefined ? 'COMITY_IDENTIFY' : '--identify', backend),
+    }),
     ...(stun === undefined ? {} : { stun: readStun(given.stun === undefined ? 'STUN' : '--stun', stun) }),
     iceServers: (given['ice-server'] ?? (ICE_SERVERS ? ICE_SERVERS.split(',') : [])).map(readIceServer),
     ...(secretFile === undefined

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeJwt, jwtVerify } from 'jose'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { everyNth } from '../../test/thorough.js'
 import { roomAddress } from '../client/secret.js'
 import { Bench, enterMessage } from '../signaling/test-kit.js'
 import { readKeyFile } from './key-file.js'
@@ -109,16 +110,21 @@ describe('a file with a key', () => {
     )
   })
 
-  it.each([
-    [`"${key}"`, 'has quotes'],
-    [`'${key}'`, 'has quotes'],
-    [`“${key}”`, 'has quotes'],
-    [`COMITY_TOKEN_KEY=${key}`, 'begins like NAME='],
-    [`export KEY = "${key}"`, 'begins like NAME='],
-    [`static-auth-secret=${key}`, 'begins like NAME='],
-    [`key: ${key}`, 'begins like NAME='],
-    [`${key} # of March`, 'has a comment'],
-  ])('keeps %s whole as the key, and warns', async (line, fault) => {
+  it.each(
+    everyNth(
+      [
+        [`"${key}"`, 'has quotes'],
+        [`'${key}'`, 'has quotes'],
+        [`“${key}”`, 'has quotes'],
+        [`COMITY_TOKEN_KEY=${key}`, 'begins like NAME='],
+        [`export KEY = "${key}"`, 'begins like NAME='],
+        [`static-auth-secret=${key}`, 'begins like NAME='],
+        [`key: ${key}`, 'begins like NAME='],
+        [`${key} # of March`, 'has a comment'],
+      ],
+      3,
+    ),
+  )('keeps %s whole as the key, and warns', async (line, fault) => {
     const path = fileWith(`\r\n\r\n${line}\r\n`)
     const { exited, output } = program.run(['token', '--any-room', '--token-key-file', path])
     expect(await exited()).toBe(0)

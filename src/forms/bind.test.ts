@@ -1,6 +1,7 @@
 // @vitest-environment jsdom
 /** What needs virtual time or no real browser. `test/browser/forms.spec.ts` has the controls and the frameworks. */
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { peerOf } from '../client/entry-peer.js'
 import { LimitExceededError, type Room } from '../index.js'
 import { planWitnessedTrip } from '../mailbox/test-trip.js'
 import { labelOf } from '../shared/key-labels.js'
@@ -216,9 +217,17 @@ it('tells the bar the label or the legend of a key', async () => {
     room,
     `<label>Status <select name="a"><option>open</option></select></label><input name="b" aria-label="Site">
     <fieldset name="c"><legend>Roof</legend><label>Text <input name="text"></label></fieldset>
-    <fieldset><legend>Grade</legend><label>Good <input name="d" type="radio"></label></fieldset><input name="e">`,
+    <fieldset><legend>Grade</legend><label>Good <input name="d" type="radio" value="good"></label></fieldset><input name="e">
+    <h2 id="cost">Cost</h2><input name="f" aria-labelledby="cost">`,
   )
-  expect([...'abcde'].map((name) => labelOf(room, `f/${name}`))).toEqual(['Status', 'Site', 'Roof', 'Grade', undefined])
+  expect([...'abcdef'].map((name) => labelOf(room, `f/${name}`))).toEqual([
+    'Status',
+    'Site',
+    'Roof',
+    'Grade',
+    undefined,
+    'Cost',
+  ])
 })
 
 it('names a wrong argument, and reports a name that is too long without harm to the other controls', async () => {
@@ -242,4 +251,101 @@ it('names a wrong argument, and reports a name that is too long without harm to 
   await room.store.set('f/note', 'Shared')
   await until(() => note.value === 'Shared')
   expect(reportError.mock.calls).toEqual([[expect.any(LimitExceededError)]])
+})
+
+it.each([
+  { after: 500, saved: { 'f/note': 'Filled', 'f/empty': 'Filled' } },
+  { after: 3_000, saved: { 'f/note': 'Stored', 'f/empty': 'Filled' } },
+  { after: 8_000, saved: { 'f/note': 'Stored' } },
+])('code fills two fields $after ms after her click, and the store has $saved', async ({ after, saved }) => {
+  const { enter, until, network } = await planWitnessedTrip()
+  const { room, set, store } = await enter('ann')
+  const warn = vi.spyOn(peerOf(room), 'warn').mockImplementation(() => {})
+  await set('f/note', 'Stored')
+  const { form, note, control } = await show(room, '<input name="note"><input name="empty">')
+  await until(() => note.value === 'Stored')
+  form.click()
+  await network.advance(after)
+  for (const input of [note, control('empty')]) input.value = 'Filled'
+  await network.advance(1_000)
+  form.click()
+  await network.advance(1_000)
+  expect([await store(), note.value, control('empty').value]).toEqual([saved, saved['f/note'], 'Filled'])
+  expect(warn.mock.calls).toEqual(after < 1_000 ? [] : [[expect.stringMatching(/"f\/note".*room\.store\.set/)]])
+})
+
+it('takes no value that the app loads after the click that has opened the form', async () => {
+  const { enter, until, network } = await planWitnessedTrip()
+  const { room, set, store } = await enter('ann')
+  await set('f/note', 'Stored')
+  const { form } = await show(room, '<input name="search">')
+  form.click()
+  const { note } = await show(room)
+  await until(() => note.value === 'Stored')
+  note.click()
+  note.value = 'An old copy'
+  await network.advance(1_000)
+  expect([await store(), note.value]).toEqual([{ 'f/note': 'Stored' }, 'Stored'])
+})
+
+it('takes no new options for her choice, and forgets an option that said "Loading…"', async () => {
+  const { enter, until, network, done } = await planWitnessedTrip()
+  const { room, set, store } = await enter('ann')
+  await set('f/city', 'Porto')
+  const selects = ['city', 'port'].map((name) => `<select name="${name}"><option>Loading…</option></select>`)
+  const { form, control } = await show(room, selects.join(''))
+  await network.advance(1_000)
+  form.click()
+  for (const name of ['city', 'port']) control(name).innerHTML = '<option>Aveiro</option><option>Porto</option>'
+  await network.advance(1_000)
+  expect([await store(), control('city').value, control('port').value]).toEqual([
+    { 'f/city': 'Porto' },
+    'Porto',
+    'Aveiro',
+  ])
+  await done(room.store.delete('f/city'))
+  await until(() => control('city').value === 'Aveiro')
+})
+
+it("lets the app write a colleague's value in its own way, and stores nothing for that", async () => {
+  const { enter, network } = await planWitnessedTrip()
+  const { room, set, store } = await enter('ann')
+  const { form, note } = await show(room)
+  const format = vi.fn(() => queueMicrotask(() => Object.assign(note, { value: note.value.toUpperCase() })))
+  note.addEventListener('input', format)
+  form.click()
+  await set('f/note', 'ab')
+  await network.advance(6_000)
+  expect([await store(), note.value, format.mock.calls.length]).toEqual([{ 'f/note': 'ab' }, 'AB', 2])
+})
+
+it('leaves the caret in a text with CRLF, and keeps those line ends', async () => {
+  const { enter, until, network } = await planWitnessedTrip()
+  const { room, set, store } = await enter('ann')
+  await set('f/note', 'One\r\nTwo\r\n')
+  const { note } = await show(room, '<textarea name="note"></textarea>')
+  await until(() => note.value === 'One\nTwo\n')
+  note.focus()
+  note.setSelectionRange(5, 5)
+  await set('f/note', 'One!\r\nTwo\r\n')
+  await until(() => note.value === 'One!\nTwo\n')
+  expect(note.selectionStart).toBe(6)
+  type(note, 'Three\n')
+  await network.advance(1_000)
+  expect(await store()).toEqual({ 'f/note': 'One!\r\nTwo\r\nThree\r\n' })
+})
+
+it.each(['before', 'during'])('keeps the validity message that the app sets %s a refusal', async (when) => {
+  const { enter, until } = await planWitnessedTrip()
+  const { note } = await show((await enter('ann')).room)
+  await until(() => !note.readOnly)
+  if (when === 'before') note.setCustomValidity('Name a site')
+  type(note, 'x'.repeat(70_000))
+  await until(() => note.validationMessage.startsWith('Not saved'))
+  if (when === 'during') note.setCustomValidity('Name a site')
+  note.value = ''
+  type(note, 'Short')
+  await until(() => !note.validationMessage.startsWith('Not saved'))
+  await null
+  expect(note.validationMessage).toBe('Name a site')
 })

@@ -5,6 +5,7 @@ import { optionsOf } from '../client/ignored-options.js'
 import type { Room } from '../client/room.js'
 import { checkKey } from '../client/store/arguments.js'
 import { Binding } from './binding.js'
+import { plain } from './dom.js'
 
 /** The largest `idle`, ms: a day, as for the room's other times. */
 const idleMax = 86_400_000
@@ -26,13 +27,18 @@ export interface BindOptions {
  * Shares a form. Each of its fields is then live, locked while a person types, marked with her name, and kept offline.
  * Returns a function that ends the binding, so it fits React's `ref` and Svelte's attachments.
  *
- * A single control gets `key`. In any other element, each named control gets `key + name`, also one that is added later.
- * A `<fieldset name>` is one record with one lock, which also holds its named buttons. Passwords, files, hidden inputs,
- * card numbers, one-time codes and all inside `data-comity-ignore` are never shared.
+ * A single control gets `key`. In any other element, each named control gets `key + name`, also one that is added later,
+ * or that names this form in its attribute `form`. A `<fieldset name>` is one record with one lock, which also holds its
+ * named buttons. Passwords, files, hidden inputs, card numbers, one-time codes and all inside `data-comity-ignore` are
+ * never shared. Nor are choices whose options are objects or radios without a `value`, which the console names.
  *
- * A control's value at this call stands for a missing key, and is never written. A colleague's change fires `input` and
- * `change`. Code changes a field by writing the store. Controls are read-only until they have loaded, and after the room
- * has ended.
+ * A change that the person's action causes is saved, also without an event, as by a widget or `setValue`. It has to come
+ * within a second, or within five if the field is empty. Other code changes a field by writing the store. A value that it
+ * puts only into the control stands for a missing key, as the markup's value does, and is never written.
+ *
+ * A colleague's change fires `input` and `change`, and a submit in their handlers is cancelled. Controls are read-only
+ * until they have loaded, and after the room has ended. Text that the person has typed before is saved, or is listed in
+ * `room.unmerged` if the room has another one.
  *
  * A control belongs to the nearest bound element. Another call for an element replaces its binding. With the same room
  * and key, an open edit goes on, also if the old binding has just been ended. So a `ref` may bind at each render.
@@ -40,11 +46,13 @@ export interface BindOptions {
  * Throws `TypeError`, `RangeError` or `LimitExceededError` for a wrong argument.
  *
  * An edit of a record keeps the members that this page has no control for. A stored value of another type than its
- * control's counts as missing. In a room of `join`, the name tag says "Anonymous".
+ * control's counts as missing. In a room of `join`, the name tag says "Anonymous". Radios that share their name with
+ * those of another record get a hidden form of their own, so the app's `FormData` lacks them.
  */
 export function bind<P, S>(element: HTMLElement, room: Room<P, S>, key: string, options?: BindOptions): () => void {
   // Not `instanceof`, which would refuse an element of a frame.
-  if (Object(element).nodeType !== 1) throw new TypeError(`element: expected an element, got ${typeOf(element)}`)
+  if (!('nodeType' in Object(element)) || plain(element).nodeType !== 1)
+    throw new TypeError(`element: expected an element, got ${typeOf(element)}`)
   peerOf(room)
   checkKey(key)
   const given = optionsOf(options, 'bind()', 'idle, editing, signal')

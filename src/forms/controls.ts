@@ -11,8 +11,8 @@ export interface Part {
 }
 
 export const controlSelector = 'input,textarea,select,button'
-/** The attributes on which `partsOf` depends. */
-export const keyAttributes = ['name', 'type', 'value', 'multiple', 'autocomplete', 'data-comity-ignore']
+/** The attributes on which a control's parts depend. */
+export const keyAttributes = ['name', 'type', 'value', 'multiple', 'autocomplete', 'form', 'data-comity-ignore']
 
 export const isButton = ({ type }: Control): boolean => /^(button|submit)$/.test(type)
 export const isBox = ({ type }: Control): boolean => /^(checkbox|radio)$/.test(type)
@@ -21,32 +21,19 @@ export const isDragged = ({ type }: Control): boolean => /^(range|color)$/.test(
 /** True for the controls that `readonly` blocks. */
 export const isTyped = (control: Control): boolean => !isButton(control) && !isChoice(control) && !isDragged(control)
 
-/** A control stays in this set, since "Show password" changes its type. */
-const secretControls = new WeakSet<Control>()
-
-/** The fieldset whose record has this control, if that lies in the bound element. */
+/** The fieldset whose record has this control, unless that lies around the bound element. */
 export function recordOf(control: Control, element: Element): HTMLFieldSetElement | null {
   const record = control.closest<HTMLFieldSetElement>('fieldset[name]:not([name=""])')
-  return element.contains(record) ? record : null
+  return record === element || !record?.contains(element) ? record : null
 }
 
-/**
- * The parts of a control in the element that is bound to `prefix`. A control that is not shared has none. `secrets`
- * collects the places of secret controls, since an app may also show a password by putting a text field in its place.
- */
-export function partsOf(control: Control, element: Element, prefix: string, secrets: Set<string>): Part[] {
+/** The parts of a control in the element that is bound to `prefix`. A control that is not meant to be shared has none. */
+export function partsOf(control: Control, element: Element, prefix: string): Part[] {
   const { type } = control
   const name = control === element ? '' : control.name
   const record = recordOf(control, element)
-  const place = JSON.stringify([record?.name, name])
-  const autocomplete = control.getAttribute('autocomplete') ?? ''
-  if (type === 'password' || /\b(cc-|one-time-code|\w+-password)/i.test(autocomplete)) {
-    secretControls.add(control)
-    secrets.add(place)
-  }
-  if (secretControls.has(control) || secrets.has(place) || control.closest('[data-comity-ignore]')) return []
   if (/^(file|hidden|image|reset)$/.test(type) || (isButton(control) && !record)) return []
-  if (!name && control !== element) return []
+  if ((!name && control !== element) || control.closest('[data-comity-ignore]')) return []
 
   const nodes = type === 'select-multiple' ? [...(control as HTMLSelectElement).options] : [control]
   return nodes.map((node) => {
@@ -57,14 +44,35 @@ export function partsOf(control: Control, element: Element, prefix: string, secr
   })
 }
 
+/** True for what the DOM makes of an object. Angular puts a counter before it, which differs from page to page. */
+export const isObjectText = (value: unknown): boolean =>
+  typeof value === 'string' && /^\[object \w+\]|^\d+: Object$/.test(value)
+
+/** True if the DOM does not tell which option of a choice is which. */
+export function hasUnknownOptions(control: Control): boolean {
+  if ('options' in control) return [...control.options].some(({ value }) => isObjectText(value))
+  return isBox(control) && (isObjectText(control.value) || (control.type === 'radio' && !control.hasAttribute('value')))
+}
+
 /** What a person calls a key: the legend of its record or its radios, or else the label of its control. */
 export function titleOf(control: Control, record: Element | null): string | undefined {
   const group = record ?? (control.type === 'radio' && control.closest('fieldset'))
-  const label = group ? group.querySelector(':scope>legend') : control.labels?.[0]
-  // A label may contain its control, whose text is no part of the title.
+  return group ? nameOf(group, group.querySelector(':scope>legend')) : labelOf(control)
+}
+
+export function labelOf(control: Control): string | undefined {
+  // A widget hides its control, and labels the element that it shows instead.
+  const shown =
+    control.matches('[aria-hidden=true]') && control.parentElement?.querySelector(':scope>[aria-labelledby]')
+  const [id] = (shown || control).getAttribute('aria-labelledby')?.trim().split(/\s+/) ?? []
+  return nameOf(control, (id && (control.getRootNode() as Document).getElementById?.(id)) || control.labels?.[0])
+}
+
+function nameOf(element: Element, label: Element | null | undefined): string | undefined {
+  // A label may contain its control, whose text is no part of the name.
   const copy = label?.cloneNode(true) as Element | undefined
   for (const inner of copy?.querySelectorAll(controlSelector) ?? []) inner.remove()
-  return copy?.textContent?.trim() || (group || control).getAttribute('aria-label') || undefined
+  return copy?.textContent?.trim() || element.getAttribute('aria-label') || undefined
 }
 
 /** True also while the window lacks the focus, and in a shadow root. */

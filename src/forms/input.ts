@@ -3,7 +3,8 @@
  * handler may change the text, as into capitals, and a render between two events of one input would take that input back.
  */
 import { controlSelector, isBox, isChoice, isTyped } from './controls.js'
-import { drawSoon, pauseDrawing } from './drawing.js'
+import { plain } from './dom.js'
+import { pauseDrawing } from './drawing.js'
 import type { SharedControl } from './shared-control.js'
 import { isWriting } from './values.js'
 
@@ -16,11 +17,7 @@ interface Input {
 }
 
 /** Listens until the signal aborts. Returns a function that saves an input which is under way. */
-export function hearInput(
-  element: Element,
-  controls: ReadonlyMap<unknown, SharedControl>,
-  signal: AbortSignal,
-): () => void {
+export function hearInput(scope: Node, controls: ReadonlyMap<unknown, SharedControl>, signal: AbortSignal): () => void {
   let input: Input | undefined
 
   function save(): void {
@@ -40,17 +37,18 @@ export function hearInput(
 
   function hear(event: Event): void {
     const { type } = event
-    const shared = !isWriting && controls.get((event.target as Element).closest?.(controlSelector))
+    const shared = !isWriting && controls.get(plain(event.target as Element).closest?.(controlSelector))
     if (!shared) return
     const { control } = shared
     if (type === 'click' && isTyped(control)) return
     if (shared.isBlocked && input?.shared !== shared) {
       event.preventDefault()
       event.stopImmediatePropagation()
-      // The browser takes back a prevented click by itself.
-      if (type !== 'click') drawSoon([shared])
+      // The browser takes back a prevented click by itself, and makes no prevented input.
+      if (type === 'input' || type === 'change') shared.restore()
       return
     }
+    if (type === 'beforeinput') return
     // A box changes at its click, before its `input`.
     if (type === 'click' && !isBox(control)) return
     if (input?.shared !== shared) save()
@@ -60,6 +58,7 @@ export function hearInput(
     if (type !== 'click') control.getRootNode().addEventListener(type, afterHandlers, { signal })
   }
 
-  for (const type of ['click', 'input', 'change']) element.addEventListener(type, hear, { capture: true, signal })
+  for (const type of ['click', 'beforeinput', 'input', 'change'])
+    plain(scope).addEventListener(type, hear, { capture: true, signal })
   return save
 }

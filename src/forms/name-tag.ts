@@ -1,4 +1,5 @@
 /** The outline and the name tag of a control or a record that another page has locked. */
+import { plain } from './dom.js'
 import { markAttribute, markStyle } from './marks.js'
 
 export interface Editor {
@@ -50,7 +51,8 @@ function addTag(box: Element, { name, text, color }: Editor, look: string, isAnn
     frame = requestAnimationFrame(follow)
     const { left, right, top } = box.getBoundingClientRect()
     // The box may be covered, or scrolled out of its list.
-    const isSeen = box.parentNode?.contains(root.elementFromPoint?.((left + right) / 2, top + 2) ?? null)
+    const isSeen =
+      box.parentNode && plain(box.parentNode).contains(root.elementFromPoint?.((left + right) / 2, top + 2) ?? null)
     const own = label.getBoundingClientRect()
     x = isSeen ? x + Math.max(0, right - 4 - own.width) - own.left : 0
     y = isSeen ? y + top + 5 - own.bottom : 0

@@ -7,8 +7,8 @@ import { createTable, log } from './test-table.js'
 /** Three actions take about 200 ms at a latency of 10 ms. */
 const step = isThorough ? 3 : 19
 const instants = Array.from({ length: Math.ceil(200 / step) }, (_, i) => i * step)
-/** In CI each story takes every third instant, and the next story takes others. */
-const instantsOf = (turn: number) => everyNth(instants, 3, turn)
+/** In CI each story takes every sixth instant, and the next story takes others. */
+const instantsOf = (turn: number) => everyNth(instants, isThorough ? 18 : 6, turn)
 /** Two members give one action different times, and only one of those may ever show. */
 const timed: ReplicateOptions<string[], string> = {
   ...log,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { isThorough } from '../../test/thorough.js'
+import { inTurns, isThorough, range } from '../../test/thorough.js'
 import { fillStore } from '../testing/test-full-store.js'
 import type { Guests } from './index.js'
 import { createParty } from './test-party.js'
@@ -9,7 +9,7 @@ const ends = {
   keepGuests: (guests: Guests, ticket: string) => guests.revoke(ticket, { keepGuests: [] }),
   remove: (guests: Guests, _ticket: string, user: string) => guests.remove(user),
 }
-const instants = isThorough ? Array.from({ length: 11 }, (_, i) => 1_000 * i) : [0]
+const instants = inTurns([0], range(11, 0, 1_000), 4)
 
 it.for(instants.flatMap((ms) => Object.entries(ends).map(([name, end]) => ({ name, end, ms }))))(
   '[U6] $name, $ms ms after a split, lasts if the member crashes as soon as the guest is told',
@@ -59,23 +59,27 @@ it('[U6] a guest gets no further view while its end is being saved', async () =>
   expect(title.isLoaded).toBe(false)
 })
 
-it('[U6] remove in a full store lasts, also at a later member, and is in no list of the app', {
-  timeout: 120_000,
-}, async () => {
-  const { member, guest, knock, soon, until } = await createParty()
-  const ann = await member('ann')
-  const ticket = await soon(ann.guests.invite())
-  const { table } = await guest(ticket, 'eve')
-  await soon(fillStore(ann.room))
+it.runIf(isThorough)(
+  '[U6] remove in a full store lasts, also at a later member, and is in no list of the app',
+  {
+    timeout: 120_000,
+  },
+  async () => {
+    const { member, guest, knock, soon, until } = await createParty()
+    const ann = await member('ann')
+    const ticket = await soon(ann.guests.invite())
+    const { table } = await guest(ticket, 'eve')
+    await soon(fillStore(ann.room))
 
-  await expect(soon(ann.guests.remove(table.user))).rejects.toMatchObject({ code: 'limit-exceeded' })
-  await until(() => table.status === 'failed')
-  ann.page.close()
-  const back = await member('ann')
+    await expect(soon(ann.guests.remove(table.user))).rejects.toMatchObject({ code: 'limit-exceeded' })
+    await until(() => table.status === 'failed')
+    ann.page.close()
+    const back = await member('ann')
 
-  await expect(soon(knock(ticket, 'eve').visiting)).rejects.toMatchObject({ reason: 'removed' })
-  expect([...back.room.variables('').current.keys()]).toEqual([])
-  back.guests.close()
-  await member('bob')
-  await expect(soon(knock(ticket, 'eve').visiting)).rejects.toMatchObject({ reason: 'removed' })
-})
+    await expect(soon(knock(ticket, 'eve').visiting)).rejects.toMatchObject({ reason: 'removed' })
+    expect([...back.room.variables('').current.keys()]).toEqual([])
+    back.guests.close()
+    await member('bob')
+    await expect(soon(knock(ticket, 'eve').visiting)).rejects.toMatchObject({ reason: 'removed' })
+  },
+)

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { isThorough } from '../../test/thorough.js'
+import { inTurns, range } from '../../test/thorough.js'
 import { createParty } from './test-party.js'
 
 it('[U6] keepGuests keeps the listed users although they are away, and no other', async () => {
@@ -45,7 +45,7 @@ it.for([
   expect(guests.tickets.current).toMatchObject([{ isOpen: true }])
 })
 
-const instants = isThorough ? Array.from({ length: 30 }, (_, i) => 10 * i) : [0]
+const instants = inTurns([0], range(30, 0, 10), 5)
 
 it.for(instants.flatMap((ms) => [[ms, 'ready'] as const, [ms, 'local'] as const]))(
   "[U6] keepGuests: true keeps another member's guest, %i ms after the caller has joined until %s",

@@ -8,6 +8,26 @@ import { createDesk } from './test-desk.js'
 import { createParty } from './test-party.js'
 import { createTable, log } from './test-table.js'
 
+it.for([undefined, { overwrite: true }])(
+  '[U6] a backup brings no ticket into an empty room, since it may have been revoked (%j)',
+  async (options) => {
+    const before = await createParty()
+    const ann = await before.member('ann')
+    const ticket = await before.soon(ann.guests.invite())
+    await before.soon(ann.room.store.set('day', 'Monday'))
+    const backup = await before.soon(ann.room.export())
+    await before.soon(ann.guests.revoke(ticket))
+    const { member, guest, soon } = await createParty()
+    const { room } = await member('ann', { secret: before.secret })
+
+    const { written, skipped } = await soon(room.import(backup, options))
+
+    await expect(guest(ticket)).rejects.toMatchObject({ name: 'TicketError' })
+    expect([written, skipped]).toEqual([1, expect.arrayContaining([expect.stringMatching(/^comity:guests\//)])])
+    await expect(room.import(backup, { tickets: 'no' as never })).rejects.toThrow('options.tickets')
+  },
+)
+
 it('[U6] an import does not bring back a revoked ticket that the store has deleted', async () => {
   const { member, guest, soon, network } = await createParty()
   const { guests, room, page } = await member('ann')
@@ -18,7 +38,7 @@ it('[U6] an import does not bring back a revoked ticket that the store has delet
   await network.advance(3_000)
   page.close()
 
-  const { written } = await soon((await member('ann')).room.import(backup))
+  const { written } = await soon((await member('ann')).room.import(backup, { tickets: true }))
 
   await expect(guest(revoked)).rejects.toMatchObject({ name: 'TicketError' })
   expect([written, (await guest(open)).table.status]).toEqual([0, 'ready'])
@@ -33,7 +53,7 @@ it('an import brings back the tickets that a room has lost, also beside new ones
   await soon(Promise.all(lost.map(({ key }) => room.store.delete(key))))
   await soon(guests.invite())
 
-  expect((await soon(room.import(backup))).written).toBe(5)
+  expect((await soon(room.import(backup, { tickets: true }))).written).toBe(5)
 })
 
 it('an import brings back the links of a room that has lost its data, and has made 60 tickets since', async () => {
@@ -46,7 +66,7 @@ it('an import brings back the links of a room that has lost its data, and has ma
   const expires = Date.now() + 3_600_000
   await soon(Promise.all(Array.from({ length: 60 }, () => guests.invite({ expires }))))
 
-  await soon(room.import(backup))
+  await soon(room.import(backup, { tickets: true }))
 
   expect((await guest(link)).table.status).toBe('ready')
 })
@@ -68,7 +88,7 @@ it.for([0, deletionsMax])(
       Promise.all(Array.from({ length }, (_, i) => [room.store.set(`${i}`, i), room.store.delete(`${i}`)]).flat()),
     )
 
-    expect((await soon(room.import(backup))).written).toBe(0)
+    expect((await soon(room.import(backup, { tickets: true }))).written).toBe(0)
   },
 )
 

@@ -8,6 +8,8 @@ import { type Direct, RtcDirect } from './direct.js'
 export interface PageEvents {
   /** The page closes, or goes into the back/forward cache. */
   hide(): void
+  /** The page is no longer visible. */
+  hidden?(): void
   /** The page is visible again, or has its network back. */
   wake(): void
 }
@@ -21,7 +23,7 @@ export interface GuestPlatform extends ChannelPlatform {
   isHidden(): boolean
   /** Runs the callback in a new task, without a timer. Absent where timers are never delayed. */
   afterQueued?(run: () => void): void
-  /** Where a guest keeps the secret of its `user`, and its pending actions. May throw. */
+  /** Where a guest keeps the secret of its `user`, and its pending actions and edits. May throw. */
   storage(): TextStorage | null
   /** The Web Locks of a browser, by which its tabs agree on that secret. Absent outside a secure context. */
   readonly locks?: LockManager | undefined
@@ -49,13 +51,14 @@ export function browserPlatform(): GuestPlatform {
     afterQueued,
     storage: () => localStorage,
     locks: browserLocks,
-    listen({ hide, wake }) {
+    listen({ hide, hidden, wake }) {
       const listening = new AbortController()
       const options = { signal: listening.signal }
       addEventListener('pagehide', hide, options)
       addEventListener('pageshow', wake, options)
       addEventListener('online', wake, options)
-      document.addEventListener('visibilitychange', () => document.visibilityState === 'visible' && wake(), options)
+      const changed = (): void => (document.visibilityState === 'visible' ? wake() : hidden?.())
+      document.addEventListener('visibilitychange', changed, options)
       return () => listening.abort()
     },
   }

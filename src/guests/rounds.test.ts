@@ -3,6 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ObservableValue } from '../client/observable.js'
 import { SimGuests } from '../simulation/doubles/guests.js'
 import type { Thread } from '../simulation/doubles/thread.js'
+import { doublesOf } from '../testing/doubles.js'
 import { Saved } from './guest/saved.js'
 import type { Guest } from './index.js'
 import { createTable, log } from './test-table.js'
@@ -35,6 +36,8 @@ describe.each([1_000, 60_000])('a hidden member whose timers run once in %i ms',
     '[U7] shows three moves %s as fast as a visible one',
     async (how) => {
       const { thread, players, until, network } = await createScene(['bob', 'eve'])
+      // `until` counts only its own steps, and a busy machine would add others.
+      doublesOf(network).followsRealTime = false
       const touching = vi.spyOn(Saved.prototype, 'isTouched').mockReturnValue(how === 'that another tab has too')
       onTestFinished(() => touching.mockRestore())
       async function play(last: string): Promise<number> {

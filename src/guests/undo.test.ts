@@ -1,6 +1,8 @@
 /** An undo manager keeps deleted content in its document. No copy that leaves the page has it. */
+
 import { expect, it, onTestFinished } from 'vitest'
 import * as Y from 'yjs'
+import { everyNth, range } from '../../test/thorough.js'
 import { randomOf } from '../reducer/game/hash.js'
 import { encodeEdit, encodeState } from '../shared/deleted-content.js'
 import { ComityProvider } from '../yjs/index.js'
@@ -105,7 +107,7 @@ it('[U8] the last edits of a destroyed provider have no deleted text', async () 
 })
 
 it('[U8] copies converge through random edits, undo and redo, and none is sent deleted content', async () => {
-  for (let seed = 0; seed < 30; seed++) {
+  for (const seed of everyNth(range(30), 3)) {
     const random = randomOf(String(seed))
     const draw = (bound: number): number => Math.floor(random() * bound)
     const pages = [1, 2, 3].map((clientID) => {

@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import { ObservableValue } from '../client/observable.js'
 import { createSecret } from '../index.js'
 import { replicate } from '../reducer/index.js'
@@ -264,7 +265,7 @@ describe('wrong arguments', () => {
     const ann = await member('ann')
     const ticket = await soon(ann.guests.invite())
     const other = await network.page().join('party', { secret: await createSecret('party') })
-    await soon(other.import(await soon(ann.room.export())))
+    await soon(other.import(await soon(ann.room.export()), { tickets: true }))
     const guests = serveGuests(other)
     await soon(guests.tickets.loaded)
 
@@ -274,16 +275,20 @@ describe('wrong arguments', () => {
   })
 })
 
-it('[U13] a guest asks for 256 names, and a member takes 250 guests', { timeout: 120_000 }, async () => {
-  const { ticket, knock, soon, ann, until } = await sharing(1)
-  const tables = await soon(Promise.all(Array.from({ length: 250 }, () => knock(ticket).visiting)))
-  const late = knock(ticket)
-  await until(() => late.waits.includes('full'))
-  expect(ann.guests.online.current).toHaveLength(250)
+it.runIf(isThorough)(
+  '[U13] a guest asks for 256 names, and a member takes 250 guests',
+  { timeout: 120_000 },
+  async () => {
+    const { ticket, knock, soon, ann, until } = await sharing(1)
+    const tables = await soon(Promise.all(Array.from({ length: 250 }, () => knock(ticket).visiting)))
+    const late = knock(ticket)
+    await until(() => late.waits.includes('full'))
+    expect(ann.guests.online.current).toHaveLength(250)
 
-  tables[0]?.leave()
-  const table = await soon(late.visiting)
+    tables[0]?.leave()
+    const table = await soon(late.visiting)
 
-  for (let count = 0; count < 256; count++) table.observe(`name ${count}`)
-  expect(() => table.observe('one more')).toThrow(expect.objectContaining({ limit: 'shareNames', value: 256 }))
-})
+    for (let count = 0; count < 256; count++) table.observe(`name ${count}`)
+    expect(() => table.observe('one more')).toThrow(expect.objectContaining({ limit: 'shareNames', value: 256 }))
+  },
+)

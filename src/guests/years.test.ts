@@ -10,23 +10,26 @@ const times = <T>(length: number, make: (index: number) => Promise<T>) =>
 /** Rounds of 20 tickets. */
 const rounds = 55
 
-it('[U13] a ticket at each login goes on past 500, and ends neither the last one of a user nor one in use', async () => {
-  const { member, guest, soon } = await createParty()
-  const { guests } = await member('ann')
-  const rare = await soon(guests.invite({ user: 'rare' }))
-  const author = await soon(guests.invite({ user: 'user 0', role: 'author' }))
-  const online = await guest(await soon(guests.invite({ user: 'user 0' })))
-  let latest: string[] = []
+it.runIf(isThorough)(
+  '[U13] a ticket at each login goes on past 500, and ends neither the last one of a user nor one in use',
+  async () => {
+    const { member, guest, soon } = await createParty()
+    const { guests } = await member('ann')
+    const rare = await soon(guests.invite({ user: 'rare' }))
+    const author = await soon(guests.invite({ user: 'user 0', role: 'author' }))
+    const online = await guest(await soon(guests.invite({ user: 'user 0' })))
+    let latest: string[] = []
 
-  for (let round = 0; round < rounds; round++)
-    latest = await soon(times(20, (i) => guests.invite({ user: `user ${i}` })))
+    for (let round = 0; round < rounds; round++)
+      latest = await soon(times(20, (i) => guests.invite({ user: `user ${i}` })))
 
-  expect(guests.tickets.current).toHaveLength(500)
-  for (const ticket of [rare, author, ...latest.slice(0, 1)]) expect((await guest(ticket)).table.status).toBe('ready')
-  expect(online.table.status).toBe('ready')
-})
+    expect(guests.tickets.current).toHaveLength(500)
+    for (const ticket of [rare, author, ...latest.slice(0, 1)]) expect((await guest(ticket)).table.status).toBe('ready')
+    expect(online.table.status).toBe('ready')
+  },
+)
 
-it('[U13] closed lobbies go on past 500, and a replaced one admits no guest', async () => {
+it.runIf(isThorough)('[U13] closed lobbies go on past 500, and a replaced one admits no guest', async () => {
   const { member, guest, knock, soon } = await createParty()
   const { guests } = await member('ann')
   const open = await soon(guests.invite())

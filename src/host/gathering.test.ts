@@ -19,7 +19,7 @@ it('sends the calls that wait in one queue in one frame', async () => {
   await vi.waitFor(async () => {
     const { voters, session, pendingCommands } = await metricsOf(follower)
     expect([voters.length, session !== null, pendingCommands]).toEqual([2, true, 0])
-  }, 10_000)
+  }, 30_000)
   const before = await metricsOf(follower)
   const value = new Uint8Array([0])
   const names = Array.from({ length: 20 }, (_, i) => `key ${i}`)

@@ -49,7 +49,11 @@ export interface OutputsParts {
     | 'tell'
     | 'term'
   >
-  readonly stateMachine: Pick<StateMachine, 'apply' | 'compact' | 'install' | 'machine' | 'ties'>
+  readonly stateMachine: Pick<
+    StateMachine,
+    'apply' | 'compact' | 'edits' | 'hasSeveralBrowsers' | 'install' | 'machine' | 'ties'
+  >
+  readonly hasMailbox: () => boolean
   readonly clusterClock: Pick<ClusterClock, 'stored'>
   readonly writeQueue: Pick<WriteQueue, 'add' | 'addExtra'>
   readonly peers: Pick<Peers, 'configured' | 'flush' | 'peer' | 'rest' | 'send' | 'setJoined' | 'setRoomVersion'>
@@ -130,7 +134,7 @@ export class Outputs {
     if (installed) {
       clusterClock.stored(installed.meta.time, turns.now)
       stateMachine.install(installed)
-      this.#keepTies()
+      this.#keepNotes()
       history.noticeSuccessor()
       this.#checkRoom()
       page.reconcile()
@@ -184,13 +188,24 @@ export class Outputs {
     if (!compacted) return
     raft.compact(compacted.snapshot, Math.min(compacted.keepFrom, this.#firstNeededEntry()))
     writeQueue.addExtra({ compacted: { group: roomGroup, ...compacted } })
-    this.#keepTies()
+    this.#keepNotes()
   }
 
-  /** A snapshot replaces entries, so a restart will no longer find their ties in the log (N4). */
-  #keepTies(): void {
-    const { options, stateMachine } = this.#parts
-    options.late.whenHere(({ keepTies }) => keepTies(stateMachine.ties, options.merges))
+  /**
+   * A snapshot replaces entries, so a restart will no longer find their ties (N4) and their edits (N13) in the log.
+   * Without a mailbox, an edit counts as saved once another browser has it.
+   */
+  #keepNotes(): void {
+    const { options, stateMachine, hasMailbox } = this.#parts
+    options.late.whenHere(({ keepEdits, keepTies }) => {
+      const isSaved = !hasMailbox() && stateMachine.hasSeveralBrowsers()
+      keepTies(stateMachine.ties, options.merges)
+      keepEdits(
+        stateMachine.edits.splice(0),
+        options.merges,
+        isSaved ? stateMachine.machine.store.origins.clock : undefined,
+      )
+    })
   }
 
   /**

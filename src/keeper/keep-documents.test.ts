@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import * as Y from 'yjs'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { createSecret, forget, join, type NodeJoinOptions } from '../node/index.js'
 import { createSignalingServer, type KeepOptions } from '../signaling/index.js'
 import { Directory } from '../storage/lmdb/directory.js'
@@ -70,30 +71,33 @@ async function onDisk<T>(use: (opened: Directory, documents: LmdbDocuments) => T
 }
 
 describe('a server that keeps documents', () => {
-  it.each(['an open', 'a private'])('has those of %s room after a restart, and counts them', async (kind) => {
-    const access = kind === 'an open' ? {} : { secret: await createSecret('minutes') }
-    const keep = { secretOf: () => (access.secret ? { name: 'minutes', secret: access.secret } : null) }
-    const first = await serve(keep)
-    await first.write({ notes: 'x'.repeat(20_000), '': 'no name', 'ü/\u0000': 'odd name' }, access)
-    await first.server.close()
-    const { server, visit, read } = await serve(keep)
-    expect(server.metrics()).toMatchObject({ keptDocuments: 3, keptOpenDocuments: 0, keptRefusedDocuments: 0 })
-    expect([await read('', access), await read('ü/\u0000', access)]).toEqual(['no name', 'odd name'])
-    expect(await read('notes', { room: 'agenda' })).toBe('')
-    const { provider, text } = await (await visit(access)).open()
-    expect(text.length).toBe(20_000)
-    const metrics = await (await fetch(`${server.url.replace('ws', 'http')}/metrics`)).text()
-    expect(metrics).toContain('comity_signaling_kept_documents gauge\ncomity_signaling_kept_documents 3\n')
-    await vi.waitFor(() => expect(server.metrics().keptOpenDocuments).toBe(1), patiently)
-    provider.destroy()
-    await vi.waitFor(() => expect(server.metrics().keptOpenDocuments).toBe(0), patiently)
-    expect(lines).toEqual([])
-    await server.close()
-    await forget('minutes', { directory, ...access, acceptDataLoss: true })
-    expect((await serve(keep)).server.metrics().keptDocuments).toBe(0)
-  })
+  it.each(everyNth(['an open', 'a private'], 2, 1))(
+    'has those of %s room after a restart, and counts them',
+    async (kind) => {
+      const access = kind === 'an open' ? {} : { secret: await createSecret('minutes') }
+      const keep = { secretOf: () => (access.secret ? { name: 'minutes', secret: access.secret } : null) }
+      const first = await serve(keep)
+      await first.write({ notes: 'x'.repeat(20_000), '': 'no name', 'ü/\u0000': 'odd name' }, access)
+      await first.server.close()
+      const { server, visit, read } = await serve(keep)
+      expect(server.metrics()).toMatchObject({ keptDocuments: 3, keptOpenDocuments: 0, keptRefusedDocuments: 0 })
+      expect([await read('', access), await read('ü/\u0000', access)]).toEqual(['no name', 'odd name'])
+      expect(await read('notes', { room: 'agenda' })).toBe('')
+      const { provider, text } = await (await visit(access)).open()
+      expect(text.length).toBe(20_000)
+      const metrics = await (await fetch(`${server.url.replace('ws', 'http')}/metrics`)).text()
+      expect(metrics).toContain('comity_signaling_kept_documents gauge\ncomity_signaling_kept_documents 3\n')
+      await vi.waitFor(() => expect(server.metrics().keptOpenDocuments).toBe(1), patiently)
+      provider.destroy()
+      await vi.waitFor(() => expect(server.metrics().keptOpenDocuments).toBe(0), patiently)
+      expect(lines).toEqual([])
+      await server.close()
+      await forget('minutes', { directory, ...access, acceptDataLoss: true })
+      expect((await serve(keep)).server.metrics().keptDocuments).toBe(0)
+    },
+  )
 
-  it('never has more than three times a document on its disk, while it is typed', async () => {
+  it.runIf(isThorough)('never has more than three times a document on its disk, while it is typed', async () => {
     const { server, visit } = await serve()
     const { provider, text } = await (await visit()).open()
     for (let round = 0; round < 100; round++) {
@@ -137,11 +141,17 @@ describe('a server that keeps documents', () => {
     expect(warned.mock.calls).toEqual([])
   })
 
-  it.each([
-    ['documents', 1],
-    ['documentBytes', 1_000],
-    ['bytes', 1],
-  ])('refuses a further document at its limit %s, also from an import', async (limit, value) => {
+  it.each(
+    everyNth(
+      [
+        ['documents', 1],
+        ['documentBytes', 1_000],
+        ['bytes', 1],
+      ] as const,
+      3,
+      1,
+    ),
+  )('refuses a further document at its limit %s, also from an import', async (limit, value) => {
     const first = await serve()
     await first.write({ notes: 'first' })
     await first.write({ large: 'x'.repeat(2_000) }, { room: 'other' })

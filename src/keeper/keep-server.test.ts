@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { everyNth } from '../../test/thorough.js'
 import { createSecret, forget, join, type NodeJoinOptions, type Room, roomAddress } from '../node/index.js'
 import { type Hurry, useQuickTime } from '../node/test-time.js'
 import {
@@ -84,7 +85,7 @@ describe('[M7] a server that keeps rooms', () => {
     expect(lines).toEqual([])
   })
 
-  it.each(['an open', 'a private'])(
+  it.each(everyNth(['an open', 'a private'], 2, 1))(
     '[N5] shows pages of %s room a write that it could not merge, until one dismisses it',
     async (kind) => {
       const secret = kind === 'a private' ? await createSecret('minutes') : undefined

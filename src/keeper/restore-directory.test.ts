@@ -152,7 +152,7 @@ async function foundingIn(path: string): Promise<number> {
   return decodeMachine(stored.groups.get(0)?.snapshot?.data ?? new Uint8Array()).foundedAt
 }
 
-it('[N3] each restore of one backup outranks the one before, however soon it follows', async () => {
+it.runIf(isThorough)('[N3] each restore of one backup outranks the one before, however soon it follows', async () => {
   const site = await createSite()
   await site.write('ann', 'before')
   await site.backUp()
@@ -183,7 +183,7 @@ it('[N2] an unused restore does not end for a room that a newcomer has founded m
   expect(await bob.counter('invoices').get()).toBe(20)
 })
 
-it('[T1] tokens rise with each restore of one fresh backup', async () => {
+it.runIf(isThorough)('[T1] tokens rise with each restore of one fresh backup', async () => {
   const site = await createSite()
   await site.write('ann', 'before')
   await site.backUp()

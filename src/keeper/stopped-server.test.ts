@@ -2,6 +2,7 @@
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, vi } from 'vitest'
+import { everyNth } from '../../test/thorough.js'
 import type { Room } from '../client/room.js'
 import { Peers } from '../host/wire/peers.js'
 import { startOffice, until } from './test-serving.js'
@@ -44,11 +45,17 @@ function hideLeaderOf({ peerId, leader }: Room): void {
   })
 }
 
-it.each([
-  ['while the room was open', 0, false],
-  ['before the room opened again', 1, false],
-  ['an open room, if they meet before the keeper', 0, true],
-])(
+it.each(
+  everyNth(
+    [
+      ['while the room was open', 0, false],
+      ['before the room opened again', 1, false],
+      ['an open room, if they meet before the keeper', 0, true],
+    ] as const,
+    2,
+    1,
+  ),
+)(
   '[N11] pages agree after a snapshot from %s, and the log names the command',
   { timeout: 90_000 },
   async (_when, restarts, meetsPageFirst) => {

@@ -30,13 +30,13 @@ export interface Timing {
   /** How long a candidate waits for the answers to its pre-vote: 100. */
   readonly preVote: number
   /**
-   * How long a lock outlives a silent page, unless its request says otherwise: 10,000. Unless the app sets it, locks,
-   * permits, leaderships and tasks get 15,000 in a room with signaling.
+   * How long a lock outlives a silent page, unless its request says otherwise: 15,000 with signaling, and 10,000
+   * without. Unless the app sets it, edits, places at barriers and ephemeral keys get 10,000 in each room.
    */
   readonly lease: number
-  /** How long a phase of a barrier may take from its first arrival. Default: no time-out, for which `room.settings` shows 30,000. */
+  /** How long a phase of a barrier may take from its first arrival. Default: no time-out, for which `room.settings` shows `Infinity`. */
   readonly barrier: number
-  /** How long a ballot is open at most. Default: no time-out, for which `room.settings` shows 30,000. */
+  /** How long a ballot is open at most. Default: no time-out, for which `room.settings` shows `Infinity`. */
   readonly ballot: number
   /** Longest lease of an election's leader. After it a silent leader is replaced: 15,000. */
   readonly reelection: number

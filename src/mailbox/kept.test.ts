@@ -4,6 +4,7 @@ import { join as joinPath } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { Doc } from 'yjs'
 import { freePort } from '../../scripts/port.js'
+import { everyNth } from '../../test/thorough.js'
 import { join } from '../node/index.js'
 import { createSignalingServer } from '../signaling/index.js'
 import { ComityProvider } from '../yjs/index.js'
@@ -12,7 +13,7 @@ import { TestStorage } from './test-trip.js'
 
 const until = (check: () => unknown) => vi.waitFor(check, { timeout: 30_000, interval: 10 })
 
-it.each(['without', 'with'])(
+it.each(everyNth(['without', 'with'], 2, 1))(
   '[X8] work is saved once a keeper has it, %s a mailbox, and not while the keeper is down',
   { timeout: 60_000 },
   async (how) => {

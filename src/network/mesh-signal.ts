@@ -3,6 +3,7 @@
  * are validated before simple-peer reads them, since it destroys itself on any that it cannot read.
  */
 
+import { base64Of, bytesOfBase64 } from '../shared/base64.js'
 import { hexOf } from '../shared/hex.js'
 import * as s from '../shared/shape.js'
 import { signalTextMax } from './limits.js'
@@ -77,11 +78,11 @@ export function parseProbe(text: string): s.Of<typeof probeSchema> | undefined {
 const goodbyeSchema = s.object({
   v: s.literal(version),
   kind: s.literal('goodbye'),
-  frame: (base64) => Uint8Array.from(atob(s.text()(base64)), (character) => character.charCodeAt(0)),
+  frame: (base64) => bytesOfBase64(s.text()(base64)),
 })
 
 export function goodbyeText(frame: Uint8Array): string {
-  return JSON.stringify({ v: version, kind: 'goodbye', frame: btoa(String.fromCharCode(...frame)) })
+  return JSON.stringify({ v: version, kind: 'goodbye', frame: base64Of(frame) })
 }
 
 /** The frame of a goodbye, which is not validated. Undefined for any other text. */

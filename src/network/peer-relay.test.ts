@@ -55,10 +55,12 @@ class Web {
   readonly seen: Body[] = []
 
   /** `linkKeys`: of each peer, in a private room. */
-  constructor(
-    readonly name = '',
-    readonly linkKeys: Record<string, Uint8Array> = {},
-  ) {
+  readonly name: string
+  readonly linkKeys: Record<string, Uint8Array>
+
+  constructor(name = '', linkKeys: Record<string, Uint8Array> = {}) {
+    this.name = name
+    this.linkKeys = linkKeys
     for (const peerId of ['a', 'b']) this.join(peerId, 1)
   }
 

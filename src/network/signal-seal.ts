@@ -4,6 +4,7 @@
  * their order. A page loads this file only with a secret.
  */
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js'
+import { base64Of, bytesOfBase64 } from '../shared/base64.js'
 import { signalTextMax } from './limits.js'
 
 /** Bytes of XChaCha20's nonce: enough to draw it at random for the whole life of a room. */
@@ -20,14 +21,14 @@ export class SignalSeal {
   close(from: string, to: string, text: string): string {
     const nonce = crypto.getRandomValues(new Uint8Array(nonceBytes))
     const sealed = this.#cipher(nonce, from, to).encrypt(new TextEncoder().encode(text))
-    return btoa(Array.from([...nonce, ...sealed], (byte) => String.fromCharCode(byte)).join(''))
+    return base64Of(Uint8Array.from([...nonce, ...sealed]))
   }
 
   /** Accepts any text. Null unless a holder of the key has sealed it for this sender and receiver. */
   open(from: string, to: string, text: string): string | null {
     if (text.length > signalTextMax) return null
     try {
-      const bytes = Uint8Array.from(atob(text), (character) => character.charCodeAt(0))
+      const bytes = bytesOfBase64(text)
       const cipher = this.#cipher(bytes.subarray(0, nonceBytes), from, to)
       return new TextDecoder().decode(cipher.decrypt(bytes.subarray(nonceBytes)))
     } catch {

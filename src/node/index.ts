@@ -16,7 +16,8 @@ const rooms = createNodeRooms()
  *
  * Rejects as in a page. A directory that is in use, read-only, full or damaged, or that lacks the
  * package `lmdb`, gives a `StorageError`; required WebRTC without `node-datachannel` an
- * `UnsupportedError`.
+ * `UnsupportedError`. Without `signaling`, a peer that neither has the room nor may found it gives an
+ * `OptionsMismatchError` for the option `create`, unless the call has `until: 'local'`.
  */
 export const join: NodeRooms['join'] = rooms.join
 

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join as joinPath } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import { createFence } from '../client/store/fence.js'
 import type { Waiting } from '../client/waiting.js'
 import { createSignalingServer, type SignalingServerOptions } from '../signaling/index.js'
@@ -43,10 +44,46 @@ it('a script without a directory founds no room, says why, and enters when a mem
   expect(await member.counter('runs').get()).toBe(2)
 })
 
-it('a script without a directory or signaling says why it waits', async () => {
+const noMember = { name: 'OptionsMismatchError', option: 'create', message: expect.stringContaining('create: true') }
+
+it.each<[string, () => NodeJoinOptions]>([
+  ['no options', () => ({})],
+  ['an empty list of servers', () => ({ signaling: [] })],
+  ["partition: 'continue'", () => ({ partition: 'continue' })],
+  ['create: false and a directory that lacks the room', () => ({ directory: temporaryPath(), create: false })],
+])('a join with %s rejects, since no member can come, and the next one may found the room', async (_, optionsOf) => {
+  const [{ join }, options] = [createNodeRooms(), optionsOf()]
+  // A call that waits fails the test with its reason.
   const stop = new AbortController()
-  const onWaiting = ({ message }: Waiting) => message && stop.abort(new Error(message))
-  await expect(createNodeRooms().join('room', { onWaiting, signal: stop.signal })).rejects.toThrow('create: true')
+  const onWaiting = ({ reason }: Waiting) => reason !== 'loading' && stop.abort(new Error(reason))
+  await expect(join('room', { ...options, onWaiting, signal: stop.signal })).rejects.toMatchObject(noMember)
+  await using room = await join('room', { ...options, create: true })
+  await room.counter('runs').add(1)
+  expect(await room.counter('runs').get()).toBe(1)
+})
+
+it('a join without options shares the peer of an earlier call, also while that starts or lingers', async () => {
+  const { join } = createNodeRooms()
+  const [first, second] = await Promise.all([join('room', { create: true, linger: 60_000 }), join('room')])
+  await first.store.set('key', 1)
+  await Promise.all([first.leave(), second.leave()])
+  await using third = await join('room')
+  expect(await third.store.get('key')).toMatchObject({ value: 1 })
+})
+
+it("a join with until: 'local' and without signaling resolves, since it waits for no member", async () => {
+  await using room = await createNodeRooms().join('room', { until: 'local' })
+  const note = room.variable('note', { until: 'local' })
+  await note.set(1)
+  expect(note.current).toBe(1)
+})
+
+it('a learner without signaling founds the room with create: true', async () => {
+  expect((await enter({ role: 'learner' })).members.current).toHaveLength(1)
+})
+
+it('a lookalike name without signaling is refused for its spaces', async () => {
+  await expect(createNodeRooms().join('room ', { create: true })).rejects.toThrow('has outer spaces')
 })
 
 it.each([
@@ -121,7 +158,7 @@ it('[K5] keeps a private room apart from the open one, and forgets only the one 
   expect((await (await enter({ directory, secret })).store.get('key'))?.value).toBe('private')
 })
 
-it('[N8] goes on after the peer that left last has forgotten a private room', async () => {
+it.runIf(isThorough)('[N8] goes on after the peer that left last has forgotten a private room', async () => {
   const options = { signaling: (await serve()).url, webrtc: false, secret: await createSecret('room') }
   const [first, last] = [temporaryPath(), temporaryPath()]
   const [ann, bob] = [await enter({ ...options, directory: first }), await enter({ ...options, directory: last })]

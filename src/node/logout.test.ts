@@ -1,6 +1,7 @@
 /** One page, whose user logs out. */
 import { once } from 'node:events'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { everyNth } from '../../test/thorough.js'
 import { peerOf } from '../client/entry-peer.js'
 import { createSignalingServer } from '../signaling/index.js'
 import { temporaryPath } from '../storage/lmdb/test-directories.js'
@@ -140,20 +141,23 @@ it('[W5] an authorize that throws keeps the peer, and its later refusal counts',
   expect(third && peerOf(third)).not.toBe(peerOf(first))
 })
 
-it.each([true, false])('[W5] the next login keeps the peer, and can be removed: webrtc %s', async (webrtc) => {
-  const { server, cookie, join, openPage } = await startCookieApp({ webrtc })
-  const ann = await openPage()()
-  cookie.login = 'bob'
-  const bob = await join()
-  await bob.leave()
-  cookie.login = 'cy'
-  const cy = await join()
-  expect(peerOf(cy) === peerOf(bob)).toBe(true)
-  await cy.store.set('title', 'by Cy')
-  expect(await ann.store.get('title')).toMatchObject({ value: 'by Cy' })
-  await server.removeUser(name, 'cy')
-  expect(cy.error).toBeInstanceOf(RemovedError)
-})
+it.each(everyNth([true, false], 2))(
+  '[W5] the next login keeps the peer, and can be removed: webrtc %s',
+  async (webrtc) => {
+    const { server, cookie, join, openPage } = await startCookieApp({ webrtc })
+    const ann = await openPage()()
+    cookie.login = 'bob'
+    const bob = await join()
+    await bob.leave()
+    cookie.login = 'cy'
+    const cy = await join()
+    expect(peerOf(cy) === peerOf(bob)).toBe(true)
+    await cy.store.set('title', 'by Cy')
+    expect(await ann.store.get('title')).toMatchObject({ value: 'by Cy' })
+    await server.removeUser(name, 'cy')
+    expect(cy.error).toBeInstanceOf(RemovedError)
+  },
+)
 
 it('the peer waits for a server that is slower than `linger`, and leaves after an aborted join', async () => {
   const { cookie, join } = await startCookieApp({ linger: 50 })

@@ -1,5 +1,6 @@
 /** Removing a person in place, with real sockets and WebRTC. `Office` calls `useQuickTime()`. */
 import { expect, it, onTestFinished } from 'vitest'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { guestAddress, serveGuests } from '../guests/index.js'
 import { createSignalingServer } from '../signaling/index.js'
 import { enterMessage, RawClient } from '../signaling/test-kit.js'
@@ -53,30 +54,33 @@ it('[W5] [W6] a leaver that ignores all notices loses each path, also those of a
   expect(await office.hurry(stateAtHandOver)).toMatch(/lost|unsure/)
 })
 
-it('[W5] [W6] an outage of the server cuts no link, and a page that has missed a removal hears of it after a restart', async () => {
-  const office = await Office.open()
-  const line = await office.line()
-  const [ann, cy] = [await office.join('ann'), await office.join('cy', { signaling: line.url })]
-  const bob = await office.joinDeaf('bob')
-  await until(() => [linkOf(ann, cy), linkOf(cy, bob)].every((link) => link === 'webrtc') && votersOf(cy) === 3)
-  const links = new Set()
-  const stop = ann.members.subscribe(() => links.add(linkOf(ann, cy)))
-  line.setUp(false)
-  await office.remove('bob')
-  await office.server.close()
-  for (const room of [ann, cy]) await room.locks.request('title', ignore)
-  expect(linkOf(cy, bob)).toBe('webrtc')
+it.runIf(isThorough)(
+  '[W5] [W6] an outage of the server cuts no link, and a page that has missed a removal hears of it after a restart',
+  async () => {
+    const office = await Office.open()
+    const line = await office.line()
+    const [ann, cy] = [await office.join('ann'), await office.join('cy', { signaling: line.url })]
+    const bob = await office.joinDeaf('bob')
+    await until(() => [linkOf(ann, cy), linkOf(cy, bob)].every((link) => link === 'webrtc') && votersOf(cy) === 3)
+    const links = new Set()
+    const stop = ann.members.subscribe(() => links.add(linkOf(ann, cy)))
+    line.setUp(false)
+    await office.remove('bob')
+    await office.server.close()
+    for (const room of [ann, cy]) await room.locks.request('title', ignore)
+    expect(linkOf(cy, bob)).toBe('webrtc')
 
-  await office.start()
-  line.setUp(true)
+    await office.start()
+    line.setUp(true)
 
-  await until(() => linkOf(cy, bob) !== 'webrtc')
-  stop()
-  expect([...links]).toEqual(['webrtc'])
-  await office.expectApart([ann, cy], [bob])
-})
+    await until(() => linkOf(cy, bob) !== 'webrtc')
+    stop()
+    expect([...links]).toEqual(['webrtc'])
+    await office.expectApart([ann, cy], [bob])
+  },
+)
 
-it('[W6] a guest of the leaver moves to another member, and offline edits arrive', async () => {
+it.runIf(isThorough)('[W6] a guest of the leaver moves to another member, and offline edits arrive', async () => {
   const office = await Office.open()
   const directory = temporaryPath()
   const [ann, bob] = [await office.join('ann'), await office.join('bob')]
@@ -119,10 +123,16 @@ it("[W6] a keeper's server takes no removed user as a member at the guests' addr
   await cy.settle()
 })
 
-it.for([
-  { leader: 'the keeper', isKept: true },
-  { leader: 'the other page', isKept: false },
-])('[W6] the room goes on without a deaf leaver that was one of two voters, beside $leader', async ({ isKept }) => {
+it.for(
+  everyNth(
+    [
+      { leader: 'the keeper', isKept: true },
+      { leader: 'the other page', isKept: false },
+    ],
+    2,
+    1,
+  ),
+)('[W6] the room goes on without a deaf leaver that was one of two voters, beside $leader', async ({ isKept }) => {
   const office = await Office.open({ isKept })
   const founder = isKept ? null : await office.join('ann')
   const bob = await office.joinDeaf('bob')
@@ -134,18 +144,21 @@ it.for([
   await office.hurry(ann.locks.request('title', ignore))
 })
 
-it('[W6] a deaf leaver that leads two voters keeps its majority, so the other page recovers', async () => {
-  const office = await Office.open()
-  const [bob, ann] = [await office.joinDeaf('bob'), await office.join('ann')]
-  await until(() => votersOf(ann) === 2)
-  await ann.store.set('before', 1)
-  await office.remove('bob')
-  await office.hurry(pass(30_000))
-  expect(ann.status).toBe('no-quorum')
-  await office.hurry(ann.recover({ acceptDataLoss: true }))
-  await office.expectApart([ann], [bob])
-  expect((await ann.store.get('before'))?.value).toBe(1)
-})
+it.runIf(isThorough)(
+  '[W6] a deaf leaver that leads two voters keeps its majority, so the other page recovers',
+  async () => {
+    const office = await Office.open()
+    const [bob, ann] = [await office.joinDeaf('bob'), await office.join('ann')]
+    await until(() => votersOf(ann) === 2)
+    await ann.store.set('before', 1)
+    await office.remove('bob')
+    await office.hurry(pass(30_000))
+    expect(ann.status).toBe('no-quorum')
+    await office.hurry(ann.recover({ acceptDataLoss: true }))
+    await office.expectApart([ann], [bob])
+    expect((await ann.store.get('before'))?.value).toBe(1)
+  },
+)
 
 it('[W5] a page and a server that disagree on the option say so', async () => {
   const office = await Office.open()

@@ -37,6 +37,7 @@ export interface NodeJoinOptions<P = DeclaredState> extends Omit<JoinOptions<P>,
   /**
    * Whether this peer founds the room if it finds no member. A room that is founded in memory ends with its voters.
    * Default: true with a `directory`. Without one the call waits for a member, and `onWaiting` says why.
+   * No member can come without `signaling`, so that call rejects with `OptionsMismatchError` instead of waiting.
    */
   create?: boolean
   /**

@@ -19,7 +19,10 @@ class Checker {
   readonly lastCommit = new Map<TestNode, { life: number; commit: number; term: number }>()
   readonly reads = new Map<string, number>()
 
-  constructor(readonly cluster: Cluster) {
+  readonly cluster: Cluster
+
+  constructor(cluster: Cluster) {
+    this.cluster = cluster
     cluster.onApplied = (node, index, mark) => {
       const known = this.committed[index]
       must(known === undefined || known === mark, 'state-machine safety', index, node.peerId)

@@ -166,12 +166,14 @@ export class TestNode {
   /** Number of snapshots, in all lives. */
   installed = 0
 
-  constructor(
-    readonly peerId: PeerId,
-    restored: Restored,
-    readonly options: Partial<RaftOptions>,
-    readonly cluster: Cluster,
-  ) {
+  readonly peerId: PeerId
+  readonly options: Partial<RaftOptions>
+  readonly cluster: Cluster
+
+  constructor(peerId: PeerId, restored: Restored, options: Partial<RaftOptions>, cluster: Cluster) {
+    this.peerId = peerId
+    this.options = options
+    this.cluster = cluster
     this.durable = restored
     this.raft = this.#boot()
   }

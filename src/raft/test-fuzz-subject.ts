@@ -59,7 +59,10 @@ export class Subject {
   #isContradicted = false
   #isHeld = false
 
-  constructor(readonly first: Start) {
+  readonly first: Start
+
+  constructor(first: Start) {
+    this.first = first
     this.durable = restoredOf(first) ?? { hardState: newborn, snapshot: null, entries: [] }
     this.raft = this.#boot(first.rises === null ? {} : { restored: this.durable })
     this.#settle()

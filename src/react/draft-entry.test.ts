@@ -157,7 +157,7 @@ describe('[S18][N5] a text that `useEdit` cannot save', () => {
     expect(listed()).toEqual(expected)
   })
 
-  it("goes with `draft` if Ben's lock has refused it at once, while an earlier collision stays", async () => {
+  it("stays when she types on and saves, also if Ben's lock has refused it at once", async () => {
     const { ann, ben, network, field, type, listed, collide, until, done } = await open()
     await collide('of Ben', ' one')
     for (const paste of [sentence, `${sentence} yet`]) {
@@ -172,7 +172,7 @@ describe('[S18][N5] a text that `useEdit` cannot save', () => {
     await type('?')
     expect([await done(field.finish()), field.draft]).toEqual([true, undefined])
     await ann.saved()
-    expect(listed()).toEqual(['Note: one'])
+    expect(listed()).toEqual(['Note: one', `of Ben${sentence}`, `of Ben!${sentence} yet`])
     await done(ann.room.dismiss(ann.room.unmerged.current.map(({ id }) => id)))
     await until(() => observeSaving(ann.room).current.state === 'saved')
   })

@@ -41,7 +41,11 @@ async function open(idle?: number) {
   return { network, page, room, ben, field, holders, view, run, type, stored }
 }
 
-describe.each(['an outage', 'a merge', 'an outage before the first letter'])('[S18] typing through %s', (fault) => {
+const faults = ['an outage', 'a merge', 'an outage before the first letter']
+
+describe.each(faults)('[S18] typing through %s', (fault) => {
+  const turn = faults.indexOf(fault)
+
   async function typeThrough(ofBen?: string, idle?: number) {
     const desk = await open(idle)
     const { network, room, ben, type, run } = desk
@@ -57,19 +61,22 @@ describe.each(['an outage', 'a merge', 'an outage before the first letter'])('[S
     return desk
   }
 
-  it.each([undefined, 700])('keeps each letter, with idle: %s', async (idle) => {
+  it.each(everyNth([undefined, 700], 2, turn))('keeps each letter, with idle: %s', async (idle) => {
     const { field, holders, run, stored } = await typeThrough(undefined, idle)
     expect([await run(field.finish()), await stored(), field.draft]).toEqual([true, sentence, undefined])
     expect([...holders]).toEqual([null])
   })
 
-  it.each([undefined, 700])("leaves another page's text, and keeps the draft, with idle: %s", async (idle) => {
-    const { field, run, type, stored } = await typeThrough('of Ben', idle)
-    expect([await run(field.finish()), await stored(), field.value]).toEqual([false, 'of Ben', 'of Ben'])
-    expect(field.draft).toBe(sentence)
-    await type('!')
-    expect([await run(field.finish()), await stored(), field.draft]).toEqual([true, 'of Ben!', undefined])
-  })
+  it.each(everyNth([undefined, 700], 2, turn + 1))(
+    "leaves another page's text, and keeps the draft, with idle: %s",
+    async (idle) => {
+      const { field, run, type, stored } = await typeThrough('of Ben', idle)
+      expect([await run(field.finish()), await stored(), field.value]).toEqual([false, 'of Ben', 'of Ben'])
+      expect(field.draft).toBe(sentence)
+      await type('!')
+      expect([await run(field.finish()), await stored(), field.draft]).toEqual([true, 'of Ben!', undefined])
+    },
+  )
 })
 
 it('takes keys again after a pause, and a draft outlasts `idle`', async () => {

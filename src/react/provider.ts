@@ -1,5 +1,6 @@
 import { createElement, type ReactElement, type ReactNode, useEffect, useState } from 'react'
 import { whenAborted } from '../client/aborted.js'
+import { findPeer } from '../client/entry-peer.js'
 import { join } from '../client/join.js'
 import type { JoinOptions } from '../client/options.js'
 import { contentOf } from './content.js'
@@ -46,7 +47,8 @@ let lastKey = 0
  * joins again when `name` or the content of `options` changes; functions among the options, except
  * `worker`, are read at their latest. A failed join is thrown to the error boundary.
  *
- * The children are mounted anew for each room, so they never show the data of an earlier one.
+ * The children are mounted anew for another room or user, so they never show the data of an earlier one. If the same
+ * room is joined again they keep their state, and have the status `left` until that join has resolved.
  *
  * `secret: undefined` is a `TypeError`, so render the provider only once the app has the secret. It joins only once
  * under StrictMode, and a write outlasts its unmount as it does `leave()`. Providers share a worker if their `worker`
@@ -56,7 +58,8 @@ export function RoomProvider(props: RoomProviderProps): ReactElement {
   const { children, fallback } = props
   if (props.room === undefined) {
     if (typeof props.name !== 'string') throw new TypeError('RoomProvider: expected a string as name, or a room')
-    return createElement(Joining, { ...props, key: JSON.stringify([props.name, contentOf(props.options, 'state')]) })
+    const { secret, user } = props.options ?? {}
+    return createElement(Joining, { ...props, key: JSON.stringify([props.name, secret, user]) })
   }
   if (props.name !== undefined) throw new TypeError('RoomProvider: expected a name or a room, got both')
   if (props.room !== null && typeof props.room.variable !== 'function')
@@ -64,10 +67,13 @@ export function RoomProvider(props: RoomProviderProps): ReactElement {
   return provide(props.room, { children, fallback })
 }
 
-/** One instance has one name and one content of options. */
+/** One instance has one name, secret and user. */
 function Joining({ name, options = {}, children, fallback }: Content & ByName): ReactElement {
   const latest = useLatest(options as Options)
+  const content = contentOf(options, 'state')
   const [outcome, setOutcome] = useState<Outcome | null>(null)
+  // A hidden `Activity` keeps its state, and must not come back with a room that was left.
+  useEffect(() => () => setOutcome(null), [])
   useEffect(() => {
     const ending = new AbortController()
     const joined = joinLate(name, latest, ending)
@@ -79,23 +85,24 @@ function Joining({ name, options = {}, children, fallback }: Content & ByName): 
     return () => {
       isOver = true
       ending.abort()
-      // A hidden `Activity` keeps its state, and must not come back with a room that was left.
-      setOutcome(null)
       leaveLate(name, joined)
     }
-  }, [name, latest])
+  }, [name, content, latest])
   if (outcome && 'error' in outcome) throw outcome.error
   return provide(outcome?.room ?? null, { children, fallback })
 }
 
 function provide(room: RegisteredRoom | null, { children, fallback }: Content): ReactElement {
-  if (room && !keys.has(room)) keys.set(room, ++lastKey)
   // The fallback must not see the room of a provider further up.
-  return createElement(
-    RoomContext.Provider,
-    { value: room, key: room ? keys.get(room) : 0 },
-    room ? children : fallback,
-  )
+  return createElement(RoomContext.Provider, { value: room, key: room ? keyOf(room) : 0 }, room ? children : fallback)
+}
+
+/** Equal for the handles of one user on one room. Each mock of a room has its own. */
+function keyOf(room: RegisteredRoom): string | number | undefined {
+  const localName = findPeer(room)?.localName
+  if (localName !== undefined) return JSON.stringify([localName, room.user])
+  if (!keys.has(room)) keys.set(room, ++lastKey)
+  return keys.get(room)
 }
 
 /** Begins at least a microtask late, so that the effect that StrictMode runs twice joins once. */

@@ -1,5 +1,5 @@
 // @vitest-environment jsdom
-import { Activity, createElement as h, type ReactNode, useEffect } from 'react'
+import { Activity, createElement as h, type ReactNode, useEffect, useState } from 'react'
 import { hydrateRoot } from 'react-dom/client'
 import { renderToString } from 'react-dom/server'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -11,11 +11,14 @@ import { createNetwork, type TestNetwork, type TestPage } from '../testing/index
 import {
   RoomProvider,
   useChannel,
+  useEdit,
   useHold,
   useLock,
   useObservable,
+  usePresence,
   useRoom,
   useStatus,
+  useStore,
   useVariable,
   useVariables,
   useWaiting,
@@ -177,6 +180,36 @@ describe('RoomProvider', () => {
 
   it('passes on a secret that the app left undefined, so that join refuses it', async () => {
     await render(named('r', status, { secret: undefined } as never)).until(/^TypeError: options.secret/)
+  })
+
+  it.each(['name', 'room'])('by %s, keeps its children when the same user joins the same room again', async (how) => {
+    let mounts = 0
+    const use = () => {
+      const [mount] = useState(() => ++mounts)
+      useChannel('c', () => {})
+      usePresence()
+      useWaiting()
+      useStore('k', { initial: 0 })
+      useEdit('e', { initial: '' })
+      const [value] = useVariable('v', { initial: 0 })
+      const { state } = useObservable(useRoom().members).find(({ self }) => self) ?? {}
+      return `${state} ${value} ${useLock('x', { want: true }).state} ${mount}`
+    }
+    const view = render(null)
+    let room: Room | undefined
+    async function show(state: string, user: string): Promise<string | undefined> {
+      if (how === 'room') {
+        await room?.leave()
+        room = await page.join('r', { state, user })
+      }
+      view.show(room ? given(room, use) : named('r', use, { state, user }))
+      await view.until(new RegExp(`^${state} 7 held`))
+      return view.element.textContent.split(' ').at(-1)
+    }
+    await (await network.page().join('r')).variable('v').set(7)
+    const first = await show('first', 'ann')
+    expect(await show('second', 'ann')).toBe(first)
+    expect(await show('third', 'ben')).not.toBe(first)
   })
 
   it('does not leave a room that it was given', async () => {

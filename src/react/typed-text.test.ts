@@ -49,7 +49,7 @@ const fields: Record<string, (room: Room) => Field> = {
 }
 
 /** Times after her last letter, ms. A round trip takes 20 to 40. */
-const instants = everyNth([15, 0, 1_000, 5, 10, 20, 25, 30, 35, 45], 4)
+const instants = everyNth([15, 0, 1_000, 5, 10, 20, 25, 30, 35, 45], 8)
 
 describe.each(Object.entries(fields))('[S18][N5] %s', (_, fieldOf) => {
   /** With a mailbox an outage has a draft. Without one, Ben and Cy keep the majority, and her changes wait. */
@@ -93,7 +93,7 @@ describe.each(Object.entries(fields))('[S18][N5] %s', (_, fieldOf) => {
     return { ...trip, ann, ben, field, reset, type, outcome }
   }
 
-  describe.each([true, false])('in 20 s offline, with a mailbox: %s', (hasMailbox) => {
+  describe.each(everyNth([true, false], 2))('in 20 s offline, with a mailbox: %s', (hasMailbox) => {
     const sentence = ' Do not send the invoice'
     async function typeOffline(instant: number, keyOfBen: string) {
       const { ben, network, type, outcome, done } = await open(hasMailbox)

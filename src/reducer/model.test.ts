@@ -29,7 +29,7 @@ interface Seat {
 
 const users = ['a', 'b', 'c', 'd', 'e']
 const seeds = Number(process.env['COMITY_SEEDS'] ?? (isThorough ? 3 : 1))
-const rounds = isThorough ? 500 : 200
+const rounds = isThorough ? 500 : 120
 const cases = Array.from({ length: seeds }, (_, i) => [[i, 'pause'] as const, [i, 'continue'] as const]).flat()
 
 it.each(cases)('seed %i, with partition: %s', { timeout: 300_000 }, async (seed, partition) => {

@@ -246,37 +246,44 @@ describe('checkpoints', () => {
     expect([ada, ben, late].flatMap(({ errors }) => errors)).toEqual([])
   })
 
-  it('hold a state at its limit, and the action that would pass it is refused on every page', async () => {
-    const rules = { initial: '', reduce: (text: string, more: number) => text + 'é'.repeat(more) }
-    const [ada, ben] = await three(rules)
-    const both = Promise.allSettled([ada.game.dispatch(102_390), ben.game.dispatch(100)])
-    expect((await run(both))[1]).toMatchObject({ reason: { code: 'limit-exceeded', limit: 'reducerState' } })
-    await oneByOne(ben.game, Array(70).fill(0))
-    expect(await run(ben.room.store.entries('reducer/game/state/'))).toHaveLength(5)
-    expect((await open('dee', rules)).game.current).toHaveLength(102_390)
-  })
+  it.runIf(isThorough)(
+    'hold a state at its limit, and the action that would pass it is refused on every page',
+    async () => {
+      const rules = { initial: '', reduce: (text: string, more: number) => text + 'é'.repeat(more) }
+      const [ada, ben] = await three(rules)
+      const both = Promise.allSettled([ada.game.dispatch(102_390), ben.game.dispatch(100)])
+      expect((await run(both))[1]).toMatchObject({ reason: { code: 'limit-exceeded', limit: 'reducerState' } })
+      await oneByOne(ben.game, Array(70).fill(0))
+      expect(await run(ben.room.store.entries('reducer/game/state/'))).toHaveLength(5)
+      expect((await open('dee', rules)).game.current).toHaveLength(102_390)
+    },
+  )
 
-  it('keep up with ten pages that dispatch at each frame over slow lines', async () => {
-    await network.close()
-    network = createNetwork({ latency: 125 })
-    const pages = []
-    for (const user of words(10)) pages.push(await open(user, sum))
-    await network.settle()
-    const calls: Promise<void>[] = []
-    let most = 0
-    pages[0]?.room.store.observeAll('reducer/').subscribe(({ size }) => {
-      most = Math.max(most, size)
-    })
-    const frames = isThorough ? 200 : 130
-    for (let frame = 0; frame < frames; frame++) {
-      for (const { game } of pages) calls.push(game.dispatch(1))
-      await network.advance(16)
-    }
-    await run(Promise.all(calls))
-    await network.settle()
-    expect(pages.map(({ game }) => game.current)).toEqual(Array(10).fill(10 * frames))
-    expect(most).toBeLessThan(1_000)
-  }, 120_000)
+  it.runIf(isThorough)(
+    'keep up with ten pages that dispatch at each frame over slow lines',
+    async () => {
+      await network.close()
+      network = createNetwork({ latency: 125 })
+      const pages = []
+      for (const user of words(10)) pages.push(await open(user, sum))
+      await network.settle()
+      const calls: Promise<void>[] = []
+      let most = 0
+      pages[0]?.room.store.observeAll('reducer/').subscribe(({ size }) => {
+        most = Math.max(most, size)
+      })
+      const frames = isThorough ? 200 : 130
+      for (let frame = 0; frame < frames; frame++) {
+        for (const { game } of pages) calls.push(game.dispatch(1))
+        await network.advance(16)
+      }
+      await run(Promise.all(calls))
+      await network.settle()
+      expect(pages.map(({ game }) => game.current)).toEqual(Array(10).fill(10 * frames))
+      expect(most).toBeLessThan(1_000)
+    },
+    120_000,
+  )
 
   it('that is damaged stops the reducer by name, and is not overwritten until the game is deleted', async () => {
     const [ada, ben] = await three(sum)

@@ -5,7 +5,7 @@
  * | place                                      | an open page asks | a closed room has | the work leaves                |
  * |--------------------------------------------|-------------------|-------------------|--------------------------------|
  * | an unsettled write, dispatch or vote       | `room.unsaved`    | a mark            | by itself                      |
- * | the same, stored by a page that has ended  | its second mark   | that              | by itself                      |
+ * | the same, stored by a page that has ended  | its second mark   | that (S26)        | by itself                      |
  * | the log, the variables and Yjs documents   | the box or keeper | a mark            | by itself                      |
  * | the same of other tabs and earlier visits  | their marks       | their marks       | by itself                      |
  * | the edits of a disconnected Yjs provider   | `withheld`        | a mark            | when it connects or ends       |

@@ -1,7 +1,8 @@
 /** Reads the places of a browser's unsent work without joining (X8). `places.ts` lists them. */
 import { mailboxName, variablesName, yjsPrefix } from './life.js'
+import { openPageDatabase } from './page-database.js'
 import { type Entry, isOutsideBox, type Places, whyWaiting } from './places.js'
-import { isUnsent, mailboxStore } from './unsent-marks.js'
+import { isUnsent, lastMarksOf, mailboxStore } from './unsent-marks.js'
 
 /** What a browser has stored of a room. */
 export interface Stored extends Pick<Places, 'storage'> {
@@ -19,7 +20,16 @@ export interface Unsent {
 /** Null if a server has all work. `room` is the room's local name. */
 export function unsentIn(room: string, { keys, hasRoom, merges, storage }: Stored): Unsent | null {
   const why = whyWaiting(room, { unmerged: merges?.unmerged.filter(isOutsideBox) ?? [], storage })
-  return why || isUnsent(keys, hasRoom) ? { why } : null
+  return why || isUnsent(keys, hasRoom) || hasLastMark(room, storage) ? { why } : null
+}
+
+function hasLastMark(room: string, open: Stored['storage']): boolean {
+  try {
+    return Object.keys(open() ?? {}).some((key) => key.startsWith(lastMarksOf(room)))
+  } catch {
+    // A browser that refuses `localStorage` has no mark there.
+    return false
+  }
 }
 
 /** `registry` is `registryName`. It creates no database. Rejects with `Fault`, which is `StorageError`. */
@@ -53,21 +63,18 @@ export function isItemOf(prefix: string, name: string): boolean {
 
 type Ask<T> = (store: IDBObjectStore) => IDBRequest<T>
 
-function readIn<T>(name: string, store: string, ask: Ask<T>): Promise<T | undefined> {
+/** Undefined if there is no such database, which it does not create. */
+export async function readIn<T>(name: string, store: string, ask: Ask<T>): Promise<T | undefined> {
+  const database = await openPageDatabase(name)
+  // It does not exist, or another tab has deleted it meanwhile.
+  if (!database) return undefined
   return new Promise((resolve, reject) => {
-    const opening = indexedDB.open(name)
-    // It does not exist, or another tab has deleted it meanwhile.
-    opening.onupgradeneeded = () => resolve(void opening.transaction?.abort())
-    opening.onerror = () => reject(opening.error)
-    opening.onsuccess = () => {
-      try {
-        const request = ask(opening.result.transaction(store).objectStore(store))
-        request.onsuccess = () => resolve(request.result)
-        request.onerror = () => reject(request.error)
-      } catch (error) {
-        reject(error)
-      }
-      opening.result.close()
+    try {
+      const request = ask(database.transaction(store).objectStore(store))
+      request.onsuccess = () => resolve(request.result)
+      request.onerror = () => reject(request.error)
+    } finally {
+      database.close()
     }
   })
 }

@@ -18,7 +18,7 @@ export function isSameRound(one: Round, other: Round): boolean {
   return one.phase === other.phase && one.after === other.after
 }
 
-/** A stored `barrier.carry` lacks `mixed`, since a tab of 0.15.0 may send it, and does not know that field (S19). */
+/** A stored `barrier.carry` lacks `mixed`, in each release (S19). */
 export function sendable<C extends { readonly type: string }>(stored: C): C {
   return stored.type === 'barrier.carry' && !('lasting' in stored) ? { ...stored, mixed: true } : stored
 }

@@ -31,6 +31,12 @@ export async function newSecret(name: string, parent: RoomKeys | null = null): P
   return hexOf(seed) + (await derive(name, seed)).check
 }
 
+/** The secret with these 16 bytes as its seed, and the address of its room. */
+export async function secretOfSeed(name: string, seed: Uint8Array): Promise<{ secret: string; address: string }> {
+  const { check, address } = await derive(name, Uint8Array.from(seed))
+  return { secret: hexOf(seed) + check, address }
+}
+
 /**
  * Null if the text is no secret of this name. Case and outer white space do not count. Nor does what mail and chat
  * programs append to a link, such as `.` or `?utm_source=mail`: any text that begins with neither a letter nor a digit.

@@ -7,6 +7,9 @@ export const markPrefix = 'unsent:'
 /** This key says that all work from before the first mark has gone out. Release 0.11.0 has set no marks. */
 export const trackedKey = 'tracked'
 
+/** What the keys of a room's urgent marks in `localStorage` begin with. `room` is its local name. */
+export const lastMarksOf = (room: string): string => `comity:unsent:${room.length}:${room}:`
+
 /** What a page stores while a server may lack its work. */
 export interface Mark {
   /** The Yjs documents that it has edited. `keepsDeleted`: the document has `gc: false`. */
@@ -18,6 +21,11 @@ export interface Mark {
   readonly isInMemory?: true
   /** When its first unsent work was done, ms since 1970 (V4). Release 0.15.0 sets none, and ignores it. */
   readonly since?: number
+  /**
+   * Present if it has set a variable (V4). Has the names and prefixes, behind `=` or `*`, of those written variables whose
+   * conflicts the app settles. Release 0.16.0 sets none, and ignores it.
+   */
+  readonly ownRules?: readonly string[]
   /** The `WaitingWork` of a page's second mark, which has only this. Release 0.13.0 drops it when that page has ended. */
   readonly waiting?: object
 }
@@ -40,8 +48,11 @@ export interface MarkStore {
   read(): Promise<StoredMarks>
   /** Resolves with the keys that have this prefix, and their values. `comity/versions` keeps such records beside the marks. */
   readRecords(prefix: string): Promise<(readonly [key: string, value: unknown])[]>
-  /** Begins within the call, and resolves when all changes are on the disk. Null deletes a key. */
-  write(changes: readonly (readonly [key: string, value: object | true | null])[]): Promise<void>
+  /**
+   * Begins within the call, and resolves when all changes are on the disk. Null deletes a key. `isUrgent`: these marks
+   * of waiting work count even if the page ends right after the call.
+   */
+  write(changes: readonly (readonly [key: string, value: object | true | null])[], isUrgent?: boolean): Promise<void>
   /** Calls the listener when another page has written, and when a mark that `read` has shown becomes an orphan. */
   watch(listener: () => void): void
   close(): void

@@ -4,7 +4,7 @@
  */
 
 /** The kinds of structs, by the low five bits of their first byte. */
-export const kinds = { collected: 0, deleted: 1, json: 2, string: 4, type: 7, any: 8, skip: 10 } as const
+export const kinds = { collected: 0, deleted: 1, json: 2, string: 4, format: 6, type: 7, any: 8, skip: 10 } as const
 
 /** The high bits of a struct's first byte. */
 export const hasOrigin = 0x80

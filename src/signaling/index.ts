@@ -7,6 +7,8 @@ export type {
   Authorize,
   AuthorizeRequest,
   IceServer,
+  Identify,
+  Login,
   RedisOptions,
   RefusalReason,
   SignalingMetrics,

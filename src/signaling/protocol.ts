@@ -65,6 +65,8 @@ export const refusalNames = Object.keys(refusals) as readonly Refusal[]
  * `unavailable`: the server cannot reach its Redis.
  */
 export const closeCodes = { normal: 1000, shutdown: 1001, unavailable: 1013, lost: 4000 } as const
+/** The reason of a `shutdown` after which no other process serves the room. A proxy that stops sends the same code (X15). */
+export const goodbyeReason = 'the only server is closing'
 
 export const roomSchema = s.text(roomLengthMax, 1)
 export const idSchema = s.text(idLengthMax, 1)
@@ -101,15 +103,13 @@ const clientMessageSchema = /* @__PURE__ */ (() =>
        */
       lastServerId: s.optional(idSchema),
       token: s.optional(s.text(tokenLengthMax)),
-      /** Always true. A server of 0.15.0 sends `forgotten` only then. */
-      knowsForgotten: s.optional(s.boolean),
-      /** Whether this client understands the message `ice`. */
+      /** Always true. A server of 0.16.0 sends `ice` only then. */
       knowsIce: s.optional(s.boolean),
       /** Whether this client sends and takes packets. */
       relays: s.optional(s.boolean),
       /** Whether this client can share the socket among rooms (`stream-frame.ts`). */
       shares: s.optional(s.boolean),
-      /** Whether this client understands the message `unkept`. */
+      /** Always true. A server of 0.16.0 sends `unkept` only then. */
       knowsUnkept: s.optional(s.boolean),
       /** Whether this client has `admission: 'server'`, and so understands each `AdmissionMessage`. */
       admission: s.optional(s.boolean),
@@ -148,8 +148,6 @@ const serverMessageSchema = s.variant('type', {
     /** The others in the room. */
     peers: s.list(peerSchema, peersListMax),
     roomId: s.nullable(idSchema),
-    /** Always true. Otherwise a client of 0.15.0 enters again each minute. */
-    tellsForgotten: s.optional(s.boolean),
     ice: s.optional(iceSchema),
     /** Set if a keeper has stored the room. This server then lets no page found it (M7). */
     kept: s.optional(s.boolean),

@@ -22,6 +22,20 @@ export type UserOf = (
   room: string,
 ) => string | null | undefined | Promise<string | null | undefined>
 
+/** The person behind a request. Other fields are ignored. */
+export interface Login {
+  /** The id of her account: an integer, or a string of 1 to 128 characters. Pages have it as the string `room.user`. */
+  readonly user: string | number | bigint
+  /** Her colleagues see its first 64 characters. */
+  readonly name: string
+  /** The id of her company or team, which has rooms of its own. Leave it out if all accounts share their rooms. */
+  readonly space?: string | number | bigint
+}
+/** Gives the login of a request, or null without one. */
+export type Identify = (
+  request: AuthorizeRequest,
+) => Login | null | undefined | false | Promise<Login | null | undefined | false>
+
 export interface TokenOptions {
   /** The server's key: at least 32 bytes of UTF-8. Outer white space does not count. */
   readonly key: string

@@ -214,10 +214,13 @@ export class FakeSocket implements WebSocketLike {
   closedWith: number | undefined
   readonly #listeners = new Map<string, Listener>()
 
-  constructor(
-    readonly url: string,
-    readonly dialedAt: number,
-  ) {}
+  readonly url: string
+  readonly dialedAt: number
+
+  constructor(url: string, dialedAt: number) {
+    this.url = url
+    this.dialedAt = dialedAt
+  }
 
   addEventListener(type: string, listener: Listener): void {
     this.#listeners.set(type, listener)

@@ -227,7 +227,8 @@ function leftovers(machine: MachineState): string[] {
     semaphores: machine.semaphores.byName.size,
     barriers: [...barrier.in(machine).values()].filter((one) => one.seats.length > 0 || !isRemembered(one)).length,
     elections: election.in(machine).size,
-    ballots: ballot.in(machine).open.size,
+    // A ballot whose proposer has gone stays open for an evaluator that never answers.
+    ballots: [...ballot.in(machine).open.values()].filter(({ session }) => session !== 0).length,
     'requests for tasks': waits.length,
     tasks: [...tasks.values()].filter(({ holder }) => holder).length,
   }

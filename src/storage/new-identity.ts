@@ -1,5 +1,6 @@
 /** Makes random ids and hashes. Runs in workers and in Node. */
-import { base64Url, randomText } from '../shared/random-text.js'
+import { base64UrlOf } from '../shared/base64.js'
+import { randomText } from '../shared/random-text.js'
 
 export { randomText }
 
@@ -8,5 +9,5 @@ const hashBytes = 16
 
 /** 128 bits of the SHA-256 of the bytes, as base64 for URLs. */
 export async function hashOf(bytes: Parameters<typeof crypto.subtle.digest>[1]): Promise<string> {
-  return base64Url(new Uint8Array(await crypto.subtle.digest('SHA-256', bytes), 0, hashBytes))
+  return base64UrlOf(new Uint8Array(await crypto.subtle.digest('SHA-256', bytes), 0, hashBytes))
 }

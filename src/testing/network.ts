@@ -42,7 +42,7 @@ export interface TestNetwork extends AsyncDisposable {
   goOffline(browser: string): void
   /** Gives that browser its network back. Throws `TypeError`, and `RangeError` for a name that is unknown. */
   goOnline(browser: string): void
-  /** Stops the server that has signaling and the mailbox. Links between browsers stay, and no new one comes up. */
+  /** Stops the server that has signaling and the mailbox. Links between browsers stay, and no new one comes up. It says goodbye. */
   stopServer(): void
   /** Starts that server again, with the copies that it had. Pages find it within 10 virtual seconds. */
   startServer(): void
@@ -154,7 +154,7 @@ class MemoryNetwork implements TestNetwork {
 
   readonly stopServer = (): void => {
     this.#requireOpen()
-    this.#doubles.internet.setServer('stopped')
+    this.#doubles.internet.setServer('stopped', true)
   }
 
   readonly startServer = (): void => {

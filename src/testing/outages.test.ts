@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { isThorough } from '../../test/thorough.js'
+import { everyNth, inTurns, range } from '../../test/thorough.js'
 import { type BarrierOptions, OutcomeUnknownError, type Room } from '../index.js'
 import { createNetwork } from './index.js'
 
@@ -37,24 +37,27 @@ describe('[S12] a value counts for its own phase', () => {
     return table
   }
 
-  it.each([0, 15, 30, 500])('rejects a vote %i ms before 16 s of outage, in which the others finish', async (ms) => {
-    const { network, run, ann, ben, cy, cutCy } = await poker(`finish ${ms}`)
-    const late = vote(cy, 'cy 1')
-    if (ms > 0) await network.advance(ms)
-    cutCy()
-    await network.advance(14_000)
-    for (const result of await run(Promise.all([vote(ann, 'ann 1'), vote(ben, 'ben 1')])))
-      expect(result).toEqual(['ann 1', 'ben 1'])
-    await network.advance(2_000)
-    network.heal()
-    await network.advance(5_000)
-    void vote(ann, 'ann 2')
-    expect(await run(vote(ben, 'ben 2'))).toEqual(['ann 2', 'ben 2'])
-    expect(await run(late)).toBeInstanceOf(OutcomeUnknownError)
-    expect(await late).toHaveProperty('message', expect.stringContaining('phase 1 of the barrier "estimate"'))
-  })
+  it.each(everyNth([0, 15, 30, 500], 2))(
+    'rejects a vote %i ms before 16 s of outage, in which the others finish',
+    async (ms) => {
+      const { network, run, ann, ben, cy, cutCy } = await poker(`finish ${ms}`)
+      const late = vote(cy, 'cy 1')
+      if (ms > 0) await network.advance(ms)
+      cutCy()
+      await network.advance(14_000)
+      for (const result of await run(Promise.all([vote(ann, 'ann 1'), vote(ben, 'ben 1')])))
+        expect(result).toEqual(['ann 1', 'ben 1'])
+      await network.advance(2_000)
+      network.heal()
+      await network.advance(5_000)
+      void vote(ann, 'ann 2')
+      expect(await run(vote(ben, 'ben 2'))).toEqual(['ann 2', 'ben 2'])
+      expect(await run(late)).toBeInstanceOf(OutcomeUnknownError)
+      expect(await late).toHaveProperty('message', expect.stringContaining('phase 1 of the barrier "estimate"'))
+    },
+  )
 
-  const instants = Array.from({ length: isThorough ? 40 : 4 }, (_, i) => i * (isThorough ? 20 : 200))
+  const instants = inTurns([0, 400], range(40, 0, 20), 5)
   it.each(instants)('never moves a vote on when the others finish %i ms after its page is back', async (ms) => {
     const { network, run, ann, ben, cy, cutCy } = await poker('race')
     const late = vote(cy, 'cy 1')
@@ -303,7 +306,7 @@ describe('[S13] views of the store have all earlier entries', () => {
   }
 
   it.each(Object.keys(kinds))('when a page hears of %s after 2 s without a network', async (kind) => {
-    for (let seed = 0; seed < (isThorough ? 30 : 3); seed++)
+    for (const seed of inTurns([0], range(30), 6))
       expect(await seenAfterOutage(kind, seed), `seed ${seed}`).toEqual(['new', 'new'])
   })
 

@@ -206,7 +206,6 @@ describe('the values of a barrier', () => {
       seeds.add(one?.seed ?? -1)
     }
     expect([...seeds].filter((seed) => seed === seed >>> 0)).toHaveLength(8)
-    expect((await rooms[0]?.metrics())?.machineVersion).toBe(8)
   })
 })
 
@@ -218,7 +217,7 @@ describe("a ballot with count: 'users'", () => {
     const [ada, again, bob] = await tabsOf('ada', 'ada', 'bob')
     for (const room of [ada, again]) await room.ballots.respond('undo', accept)
     const propose = () => ada.ballots.propose('undo', 1, { parties: 2, count: 'users' })
-    await expect(propose()).rejects.toThrow('1 users vote on the key "undo", and the ballot needs 2')
+    await expect(propose()).rejects.toThrow('the key "undo" has too few users that respond, 1 of 2')
     await bob.ballots.respond('undo', ({ user }) => ({ vote: 'reject', rationale: `no, ${user}` }))
     expect(await propose()).toMatchObject({
       outcome: 'rejected',
@@ -230,12 +229,13 @@ describe("a ballot with count: 'users'", () => {
   })
 
   it('takes the vote from a tab that the user opens later, in another browser', async () => {
-    const [ada, bob] = await tabsOf('ada', 'bob')
+    const [[ada], laptop] = [await tabsOf('ada'), network.page()]
+    const bob = await laptop.join('r', { user: 'bob' })
     await ada.ballots.respond('undo', accept)
     await bob.ballots.respond('undo', never)
     const verdict = ada.ballots.propose('undo', 1, { accept: 1, count: 'users', timeout: Infinity })
     await network.settle()
-    await bob.leave()
+    laptop.close()
     const phone = await network.page().join('r', { user: 'bob' })
     const heard = new Promise((resolve) => {
       void phone.ballots.respond('undo', (proposal) => {

@@ -1,6 +1,6 @@
 /** The work before a deletion outlasts the page that has deleted it, and a deleted version stays deleted. */
 import { expect, it } from 'vitest'
-import { applyUpdate, Doc } from 'yjs'
+import { applyUpdate, Doc, XmlElement, XmlText } from 'yjs'
 import { everyNth } from '../../test/thorough.js'
 import { forget } from '../index.js'
 import { MailboxError, observeSaving } from '../mailbox/index.js'
@@ -134,6 +134,50 @@ it.each(['refuses', 'never answers'])('a deletion is saved though the box of ver
   await ann.crash()
   Object.assign(storage, { put }).limits.roomBoxes = 2
   expect(await isFiled(office, await office.enter('ann'), lastWords)).toBe(true)
+})
+
+it.each(['text', 'fragment', 'key', 'variable'])('an emptied %s of two letters is restored', async (kind) => {
+  const { enter, network, done } = await planOffice()
+  const ann = await enter('ann')
+  const [paragraph, inside] = [new XmlElement('paragraph'), new XmlText()]
+  paragraph.insert(0, [inside])
+  if (kind === 'fragment') ann.text.doc?.getXmlFragment('body').push([paragraph])
+  const text = kind === 'text' ? ann.text : inside
+  async function set(value: string): Promise<void> {
+    if (kind === 'key') await ann.set('note', value)
+    else if (kind === 'variable') await done(ann.room.variable<string>('note').set(value))
+    else {
+      text.delete(0, text.length)
+      text.insert(0, value)
+    }
+    await ann.saved()
+  }
+  // The note is far less than a fifth of this room.
+  await ann.set('title', 'What we have to buy for the trip to the mountains in May')
+  await set('A')
+  await done(ann.versions.save())
+  await set('Go')
+  await set('')
+  await ann.crash()
+
+  const ben = await enter('ben')
+  await network.advance(5_000)
+  await ben.restore((await ben.list())[1]?.id ?? '')
+  const { keys, variables, text: plain } = await ben.content()
+  expect(JSON.stringify([keys, variables, plain, ben.text.doc?.getXmlFragment('body').toString()])).toContain('Go')
+})
+
+it('in a tiny room the version that is marked as before a deletion has the deleted words', async () => {
+  const office = await planOffice()
+  const ann = await office.enter('ann')
+  await write(office, ann, 'Milk')
+  await office.network.advance(minute)
+  await write(office, ann, ', eggs, tea')
+  ann.text.delete(1, ann.text.length - 1)
+  await office.network.advance(3 * minute)
+  const marked = (await ann.list()).filter(({ isBeforeLoss }) => isBeforeLoss)
+  const exports = await office.done(Promise.all(marked.map(({ id }) => ann.versions.export(id))))
+  expect(exports.map(textOf)).toEqual(['Milk, eggs, tea'])
 })
 
 it('a person who deletes paragraph after paragraph causes few versions', async () => {

@@ -51,7 +51,6 @@ it.each([
   [undefined, 'the mailboxes are full', true],
   ['copies', "the room's boxes are full", false],
   ['writes', 'the quota is spent', false],
-  ['bytes', "the server's storage takes no writes (Error: the quota is spent)", false],
 ])('the refusal %s with the words "%s" deletes versions: %s', async (refusal, message, deletes) => {
   const storage = new LimitedStorage()
   const { enter, network, done } = await planOffice(storage)
@@ -132,6 +131,8 @@ it('bytes and time grow no faster than the room, and a version above the limit g
 it('offline each call rejects at once, and the page files its work when it is back', async () => {
   const { makeMistake, network, done, errors } = await planOffice()
   const { ann, id } = await makeMistake()
+  // This files the versions of the mistake that wait.
+  await ann.list()
   network.goOffline('ann')
   await network.advance(5_000)
   for (const call of [() => ann.list(), () => done(ann.versions.save()), () => ann.restore(id)])

@@ -6,8 +6,6 @@ import type { FilerParts } from './filer.js'
 import { mailboxOf } from './room-saving.js'
 import { spareOf } from './thin.js'
 
-/** The words of a Durable Object up to 0.14.0 whose quota of writes is spent. It names that refusal `bytes` too. */
-const earlierSpentQuota = 'storage takes no writes'
 /** The words for a full storage in an error without the name of its refusal, as an app's own storage may throw it. */
 const earlierNoSpace = /\b(are|nearly) full\b/
 /** The time between two deletions, ms: the mailbox has tried its copy again by then. */
@@ -17,7 +15,7 @@ const lookEvery = 35_000
 function saysNoSpace(error: Error): boolean {
   const { reason, refusal, message } = error as MailboxError
   if (refusal === undefined) return reason === 'limit' && earlierNoSpace.test(message)
-  return refusal === 'bytes' && !message.includes(earlierSpentQuota)
+  return refusal === 'bytes'
 }
 
 /** Works until the page leaves the room. */

@@ -6,8 +6,9 @@ import type { EntryPeer } from '../client/entry-peer.js'
 import { type Backup, encodeBackup } from '../host/backup/format.js'
 import { compareStrings } from '../shared/codec.js'
 import { rangeOf } from '../shared/join-updates.js'
+import { isSameBytes } from '../shared/same-bytes.js'
 import { encodeValue } from '../shared/value.js'
-import { listIn, type Range, readUpdate, type Struct } from '../shared/yjs-update.js'
+import { kinds, listIn, type Range, readUpdate, type Struct } from '../shared/yjs-update.js'
 import type { Edit } from './activity.js'
 import { isRestored } from './changes.js'
 import { type Content, contentOf, readOwnExport } from './state.js'
@@ -20,6 +21,8 @@ export interface Deletion {
   readonly size: number
   /** The bytes that it has taken so far. */
   bytes: number
+  /** It has left a document without text, or has set a key or variable to the empty string. */
+  hasEmptied: boolean
   /** Makes an export of the room before it. */
   before(): Uint8Array
 }
@@ -43,6 +46,8 @@ export class Journal {
   #sizes = { keys: new Map<string, number>(), variables: new Map<string, number>() }
   /** By document and client, the insertions in the order of their clocks. */
   #structs = new Map<string, Map<number, Struct[]>>()
+  /** By document, the code units of its texts. */
+  #letters = new Map<string, number>()
   /** The deletion that may go on, with the monotonic time of its last step. */
   #running: { readonly deletion: Deletion; readonly at: number } | undefined
 
@@ -54,6 +59,12 @@ export class Journal {
 
   get hasBase(): boolean {
     return this.#base !== undefined
+  }
+
+  /** The document with all edits so far. Undefined without a base. */
+  updatesOf(name: string): Uint8Array[] | undefined {
+    const own = this.#edits.flatMap((edit) => (edit.kind === 'documents' && edit.name === name ? [edit.value] : []))
+    return this.#base?.content.documents.flatMap((one) => (one.name === name ? [one.update] : [])).concat(own)
   }
 
   /** The edits of one task are one step, so an editor that deletes a text to insert it again deletes nothing. */
@@ -73,6 +84,8 @@ export class Journal {
     this.#size = content.size
     this.#sizes = { keys: sizesOf(backup.keys), variables: sizesOf(content.variables) }
     this.#structs = new Map(content.documents.map(({ name, structs }) => [name, structs]))
+    const sumOf = (all: Struct[]): number => all.reduce((sum, struct) => sum + lettersOf(struct), 0)
+    this.#letters = new Map(content.documents.map(({ name, structs }) => [name, sumOf([...structs.values()].flat())]))
     this.#edits = this.#edits.slice(Math.max(0, this.#edits.length - (this.count - count)))
     for (const edit of this.#edits) this.#size += this.#measure(edit)
     this.#measured = this.#edits.length
@@ -85,17 +98,27 @@ export class Journal {
     if (!base) return
     const queues = [...this.#connection.queues]
     let growth = 0
+    const ofTexts: Edit[] = []
     for (const edit of edits.slice(length)) {
+      const hasText = edit.kind !== 'documents' || Boolean(this.#letters.get(edit.name))
       const bytes = this.#measure(edit)
       this.#size += bytes
-      if (bytes !== 0 && edit.isOwn() && isRestored(edit.kind, edit.name, queues)) growth += bytes
+      if (bytes === 0 || !edit.isOwn() || !isRestored(edit.kind, edit.name, queues)) continue
+      growth += bytes
+      if (bytes < 0 && hasText) ofTexts.push(edit)
     }
+    const hasEmptied = ofTexts.some(({ kind, name, value }) =>
+      kind === 'documents' ? !this.#letters.get(name) : value && isSameBytes(value, encodeValue('')),
+    )
+    // An editor may put a new, empty paragraph in the place of a few letters.
+    if (hasEmptied) growth = Math.min(growth, -1)
     if (growth > 0) this.#running = undefined
     if (growth >= 0) return
     const at = this.#connection.clock.now().monotonic
     const running = this.#running && at < this.#running.at + partedBy ? this.#running.deletion : undefined
-    const deletion = running ?? { size, bytes: 0, before: () => replay(base, edits.slice(0, length)) }
+    const deletion = running ?? { size, bytes: 0, hasEmptied, before: () => replay(base, edits.slice(0, length)) }
     deletion.bytes -= growth
+    deletion.hasEmptied ||= hasEmptied
     this.#running = { deletion, at }
     this.#onDeletion(deletion)
   }
@@ -111,7 +134,7 @@ export class Journal {
     const known = this.#structs.get(name) ?? new Map<number, Struct[]>()
     this.#structs.set(name, known)
     const { structs, deletions } = readUpdate(value)
-    let growth = 0
+    let [growth, letters] = [0, this.#letters.get(name) ?? 0]
     for (const [client, added] of structs) {
       const list = listIn(known, client)
       for (const struct of added) {
@@ -119,26 +142,35 @@ export class Journal {
         if (last && struct.clock < rangeOf(last)[1]) continue
         list.push(struct)
         growth += struct.content.length
+        letters += lettersOf(struct)
       }
     }
     for (const [client, ranges] of deletions)
-      for (const range of ranges) growth -= bytesIn(listIn(known, client), range)
+      for (const range of ranges) {
+        growth -= sumIn(listIn(known, client), range, ({ content }) => content.length)
+        letters -= sumIn(listIn(known, client), range, lettersOf)
+      }
+    this.#letters.set(name, Math.max(0, letters))
     return growth
   }
 }
 
+function lettersOf({ kind, length }: Struct): number {
+  return kind === kinds.string ? length : 0
+}
+
 /** A struct that lies partly in the range counts with that share. */
-function bytesIn(structs: readonly Struct[], [from, to]: Range): number {
+function sumIn(structs: readonly Struct[], [from, to]: Range, sizeOf: (struct: Struct) => number): number {
   let [low, high] = [0, structs.length]
   while (low < high) {
     const middle = (low + high) >> 1
     if (rangeOf(structs[middle] as Struct)[1] <= from) low = middle + 1
     else high = middle
   }
-  let bytes = 0
+  let sum = 0
   for (let one = structs[low]; one && one.clock < to; one = structs[++low])
-    bytes += (one.content.length * (Math.min(to, rangeOf(one)[1]) - Math.max(from, one.clock))) / one.length
-  return bytes
+    sum += (sizeOf(one) * (Math.min(to, rangeOf(one)[1]) - Math.max(from, one.clock))) / one.length
+  return sum
 }
 
 function replay({ backup, content }: Base, edits: readonly Edit[]): Uint8Array {

@@ -1,5 +1,7 @@
 /** Versions have the work that was done just before a mistake, at a bounded cost. */
+
 import { expect, it } from 'vitest'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { readBackup } from './state.js'
 import { minute, planOffice } from './test-office.js'
 
@@ -23,10 +25,15 @@ function countUploads({ doubles }: Office): () => number {
   return () => puts / 2
 }
 
-it.each([
-  { kb: 0, lines: 12 },
-  { kb: 300, lines: 48 },
-])('she writes for a minute, waits a minute, and empties the pad: all $lines lines return', async (story) => {
+it.each(
+  everyNth(
+    [
+      { kb: 0, lines: 12 },
+      { kb: 300, lines: 48 },
+    ],
+    2,
+  ),
+)('she writes for a minute, waits a minute, and empties the pad: all $lines lines return', async (story) => {
   const { enter, network, done } = await planOffice()
   const ann = await enter('ann')
   for (let i = 0; i < story.kb / 50; i++) await ann.set(`photo/${i}`, crypto.getRandomValues(new Uint8Array(50_000)))
@@ -126,28 +133,31 @@ it('a laptop that wakes does not bring back a secret that was deleted with its v
   expect((await textsOf(office, ann)).join()).not.toContain('4711')
 })
 
-it('a note is cleared daily, and a small mistake is noticed after ten minutes: a few minutes are missing', async () => {
-  const office = await planOffice()
-  const { enter, network, done, passDays } = office
-  for (let days = 0; days < 24; days++) {
+it.runIf(isThorough)(
+  'a note is cleared daily, and a small mistake is noticed after ten minutes: a few minutes are missing',
+  async () => {
+    const office = await planOffice()
+    const { enter, network, done, passDays } = office
+    for (let days = 0; days < 24; days++) {
+      const ann = await enter('ann')
+      ann.text.insert(0, `The plan of day ${days}. `.repeat(20))
+      await done(ann.versions.save())
+      ann.text.delete(0, ann.text.length)
+      await done(ann.versions.save())
+      await ann.crash()
+      await passDays(1)
+    }
     const ann = await enter('ann')
-    ann.text.insert(0, `The plan of day ${days}. `.repeat(20))
-    await done(ann.versions.save())
-    ann.text.delete(0, ann.text.length)
-    await done(ann.versions.save())
-    await ann.crash()
-    await passDays(1)
-  }
-  const ann = await enter('ann')
-  const mistakeAt = 30
-  for (let minutes = 0; minutes < mistakeAt + 10; minutes++) {
-    if (minutes === mistakeAt) ann.text.delete(0, '[minute 0]'.length)
-    ann.text.insert(ann.text.length, `[minute ${minutes}]`)
-    await network.advance(minute)
-  }
-  const best = (await textsOf(office, ann)).find((text) => text.includes('[minute 0]')) ?? ''
-  expect(mistakeAt - (best.match(/\[minute \d+]/g)?.length ?? 0)).toBeLessThanOrEqual(4)
-})
+    const mistakeAt = 30
+    for (let minutes = 0; minutes < mistakeAt + 10; minutes++) {
+      if (minutes === mistakeAt) ann.text.delete(0, '[minute 0]'.length)
+      ann.text.insert(ann.text.length, `[minute ${minutes}]`)
+      await network.advance(minute)
+    }
+    const best = (await textsOf(office, ann)).find((text) => text.includes('[minute 0]')) ?? ''
+    expect(mistakeAt - (best.match(/\[minute \d+]/g)?.length ?? 0)).toBeLessThanOrEqual(4)
+  },
+)
 
 it('four typists upload each version once, also the one before a deletion', async () => {
   const office = await planOffice()

@@ -3,14 +3,13 @@ import type { Room } from '../client/room.js'
 import { restoreLock } from './restorer.js'
 import { isInStep, mailboxOf } from './room-saving.js'
 import { Shelf } from './shelf.js'
-import { restoreLabel } from './thin.js'
-import type { Version } from './types.js'
+import { type Entry, restoreLabel } from './thin.js'
 
 /**
  * Calls `listener` after such a restore, with the version that it has replaced. Of several it gets the last one.
  * Works until this handle leaves the room.
  */
-export function followRestores(room: Room<unknown, unknown>, listener: (replaced: Version) => void): void {
+export function followRestores(room: Room<unknown, unknown>, listener: (replaced: Entry) => void): void {
   const mailbox = mailboxOf(room)
   const spare = mailbox.spare()
   const startedAt = spare[0].connection.clock.now().wall

@@ -20,6 +20,8 @@ interface Loss {
   readonly key: string
   readonly deletion: Pick<Deletion, 'bytes' | 'before'>
   readonly knownAt: number
+  /** As in `StoredVersion`. */
+  readonly at: number | undefined
   /** The monotonic time from which it may be filed, ms. */
   dueAt: number
   /** Its upload has had its time before `saved`. */
@@ -61,11 +63,18 @@ export class OwnLosses {
   deleted(deletion: Deletion): void {
     const { activity, room, every } = this.#parts
     if (this.#last?.deletion !== deletion) this.#last = { deletion, knownAt: this.#store.knownAt }
+    if (!deletion.hasEmptied && !isLarge(deletion.bytes, deletion.size)) return
     // A restore has filed the room.
-    if (!isLarge(deletion.bytes, deletion.size) || activity.isRestoring || hasKeeper(room())) return
+    if (activity.isRestoring || hasKeeper(room())) return
     this.count += 1
     const isNew = !this.#last.loss
-    this.#last.loss ??= { key: this.#store.newKey(), deletion, knownAt: this.#last.knownAt, dueAt: this.#pace.until }
+    this.#last.loss ??= {
+      key: this.#store.newKey(),
+      deletion,
+      knownAt: this.#last.knownAt,
+      at: this.#parts.peer.connection.clock.now().wall,
+      dueAt: this.#pace.until,
+    }
     const { loss } = this.#last
     // A person who tidies up causes one version in `every`, unless a much larger loss follows.
     if (deletion.bytes > 2 * this.#pace.bytes) loss.dueAt = 0
@@ -96,8 +105,8 @@ export class OwnLosses {
   #adopt(): void {
     void this.#next(async () => {
       const stored = (await this.#store.read()).filter(([key]) => !this.#waiting.some((one) => one.key === key))
-      const losses = stored.map(([key, { exported, bytes, knownAt }]) => ({
-        ...{ key, knownAt, dueAt: 0 },
+      const losses = stored.map(([key, { exported, bytes, knownAt, at }]) => ({
+        ...{ key, knownAt, at, dueAt: 0 },
         deletion: { bytes, before: () => exported },
       }))
       this.#waiting.unshift(...losses)
@@ -126,13 +135,13 @@ export class OwnLosses {
 
   async #write(loss: Loss, size: number): Promise<void> {
     const { peer, onError } = this.#parts
-    const { key, deletion, knownAt, dueAt } = loss
+    const { key, deletion, knownAt, at, dueAt } = loss
     const pause = dueAt > this.#now ? Math.ceil(this.#diskFreeAt - this.#now) : 0
     if (pause > 0) await new Promise<void>((resolve) => peer.connection.clock.after(pause, resolve))
     if (!this.#waiting.includes(loss)) return
     this.#diskFreeAt = this.#now + Math.min(size / diskBytesPerMs, diskPauseMax)
     try {
-      await this.#store.write(key, { exported: deletion.before(), bytes: deletion.bytes, knownAt })
+      await this.#store.write(key, { exported: deletion.before(), bytes: deletion.bytes, knownAt, at })
     } catch (cause) {
       if (!peer.connection.ended) onError(new StorageError(`this browser cannot store a version that waits: ${cause}`))
     }
@@ -192,11 +201,11 @@ export class OwnLosses {
   }
 
   /** Uploads nothing if another page of this browser has. */
-  async #file({ deletion, knownAt }: Loss): Promise<void> {
+  async #file({ deletion, knownAt, at }: Loss): Promise<void> {
     const { shelf, room, every, stateOf } = this.#parts
     const [state, all, since] = [await stateOf(deletion.before()), await shelf.list(), await shelf.timeOf(knownAt)]
     if (all.some(({ digest, endedAt = since }) => digest === state.digest && endedAt >= since)) return
-    if (!(await shelf.fileUnlessOutdated(state, room().user, knownAt))) return
+    if (!(await shelf.fileUnlessOutdated(state, room().user, knownAt, { capturedAt: at }))) return
     this.#pace.until = Math.max(this.#pace.until, this.#now + pauseAfter(all.at(-1), every))
     this.#onFiled()
   }

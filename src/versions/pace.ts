@@ -16,8 +16,6 @@ const turnsMax = 8
 
 /** A loss counts from this share of the content, as for a version's `isBeforeLoss`. */
 const lossShare = 0.2
-/** A smaller loss never counts, bytes: a few words. */
-const lossMin = 20
 /** A loss of so many bytes counts in a room of any size: a paragraph. */
 const lossMax = 500
 /** The pause after an upload has not reached the server, ms: as the longest one of the mailbox. */
@@ -27,7 +25,7 @@ const doublingsMax = 5
 
 /** True if a loss of `bytes` from a content of `size` bytes gets a version. */
 export function isLarge(bytes: number, size: number): boolean {
-  return bytes >= Math.min(Math.max(lossMin, size * lossShare), lossMax)
+  return bytes > 0 && bytes >= Math.min(size * lossShare, lossMax)
 }
 
 /** The ms until the next try to file a loss. `failures` have come before this one. */

@@ -5,8 +5,8 @@ import type { Room } from '../client/room.js'
 import { itemSize, transactionBytesMax, transactionOpsMax } from '../machine/store/limits.js'
 import { compareStrings } from '../shared/codec.js'
 import { decodeValue } from '../shared/value.js'
+import { revert } from '../shared/yjs-revert.js'
 import { type Change, type Changes, calendarOf } from './changes.js'
-import { revert } from './yjs-revert.js'
 
 /** The most transactions under way together: far below the number that the worker lets wait. */
 const transactionsAtOnce = 1_024

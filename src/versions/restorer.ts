@@ -33,6 +33,8 @@ interface Attempt {
   readonly id: string
   /** The version that has the room before the first write. */
   undo: string
+  /** Set if `id` is the version that the room's last restore has replaced. */
+  readonly isUndo: true | undefined
   /** That of the state that was filed before the first try. */
   readonly digest: string
   /** The room at the first write, while no version has it. Others may have worked since `undo` was captured. */
@@ -45,11 +47,11 @@ interface Attempt {
 
 export class Restorer {
   readonly #parts: FilerParts
-  readonly #save: (label: string) => Promise<{ id: string; state: State }>
+  readonly #save: (label: string, isBeforeUndo?: true) => Promise<{ id: string; state: State }>
   #attempt: Attempt | undefined
 
   /** `save` files the room as it is. */
-  constructor(parts: FilerParts, save: (label: string) => Promise<{ id: string; state: State }>) {
+  constructor(parts: FilerParts, save: (label: string, isBeforeUndo?: true) => Promise<{ id: string; state: State }>) {
     this.#parts = parts
     this.#save = save
   }
@@ -61,12 +63,16 @@ export class Restorer {
       const at = peer.connection.clock.now().monotonic
       // A repeat finds the room half restored, so its undo is that of the first try.
       const earlier = this.#attempt?.id === id && at < this.#attempt.at + repeatWithin ? this.#attempt : undefined
-      const saved = await this.#save(earlier ? '' : restoreLabel)
+      const last = (await inTurn(() => shelf.list())).filter(({ label }) => label === restoreLabel).at(-1)
+      // The undo of an undo takes the room back again.
+      const isUndo = (last?.id === id && !last.isBeforeUndo) || undefined
+      const saved = await (earlier ? this.#save('') : this.#save(restoreLabel, isUndo))
       activity.isRestoring = true
       const queues = await inTurn(() => shelf.queues())
       const attempt = earlier ?? {
         id,
         undo: saved.id,
+        isUndo,
         digest: saved.state.digest,
         replaced: undefined,
         unfiled: [],
@@ -160,7 +166,8 @@ export class Restorer {
     await inTurn(async () => {
       const state = attempt.replaced && (await stateOf(attempt.replaced))
       const outdated = attempt.undo
-      if (state && state.digest !== attempt.digest) attempt.undo = await shelf.file(state, room().user, restoreLabel)
+      if (state && state.digest !== attempt.digest)
+        attempt.undo = await shelf.file(state, room().user, restoreLabel, { isBeforeUndo: attempt.isUndo })
       attempt.replaced = undefined
       // The list has one "before a restore" for each restore.
       if (attempt.undo !== outdated) await shelf.tidy([outdated])

@@ -117,6 +117,9 @@ it.each([false, true])("a holder's edit ends as lost, and the undo has his text 
   const replaced = await ann.restore(id)
   expect([edit.state, other.state, await ben.store()]).toEqual(['lost', 'held', good.keys])
   expect(edit.error).toMatchObject({ name: 'LockLostError', reason: 'stolen' })
+  // The release follows the restored variables.
+  const lock = ann.room.locks.observe('comity:restore')
+  await until(() => lock.isLoaded && lock.current.holder === null, 1_000)
   expect((await done(ann.room.locks.query())).held.map(({ name }) => name)).toEqual(['place'])
   await ann.restore(replaced)
   expect(await ben.store()).toMatchObject({ day: 'His text' })

@@ -20,7 +20,7 @@ it('each request has the token of the room', async () => {
   await versions.restore(id)
   expect(await room.store.get('day')).toMatchObject({ value: 'Monday' })
   expect(authorize.mock.results.filter(({ value }) => !value)).toEqual([])
-}, 30_000)
+})
 
 it('a room with a keeper says so, in each call and in `onError`', async () => {
   const { url } = await start({ keep: { directory: newFolder(), log() {} } })
@@ -30,4 +30,4 @@ it('a room with a keeper says so, in each call and in `onError`', async () => {
   expect(await new Promise((onError) => keepVersions(room, { onError }))).toMatchObject(refusal)
   await expect(keepVersions(room).save()).rejects.toMatchObject(refusal)
   await expect(keepVersions(room).list()).rejects.toMatchObject(refusal)
-}, 30_000)
+})

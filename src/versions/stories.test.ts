@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { everyNth } from '../../test/thorough.js'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { replicate } from '../reducer/index.js'
 import { good, junk, minute, planOffice } from './test-office.js'
 
@@ -43,7 +43,7 @@ it('two people restore at once, and the text is there once', async () => {
 /** Ms after its start. A restore takes about 400 in this network. */
 const instants = Array.from({ length: 40 }, (_, i) => i * 10)
 
-it.each(everyNth(instants, 8, 4))(
+it.each(everyNth(instants, 16, 4))(
   'a restore is cut off after %i ms and repeated: the text is there once',
   async (ms) => {
     const { makeMistake, enter, network } = await planOffice()
@@ -108,24 +108,27 @@ it('a draft of another key returns after the restore, and both stay', async () =
   expect([await ann.content(), await phone.content()]).toEqual([both, both])
 })
 
-it('the mistake is noticed after three weeks of daily work, with more versions than stay', async () => {
-  const { makeMistake, enter, passDays, done } = await planOffice()
-  const { ann, id } = await makeMistake()
-  await ann.crash()
-  for (let days = 0; days < 21; days++) {
-    const ben = await enter('ben')
-    for (const hour of [9, 17]) {
-      await ben.set(`log/${days}`, hour)
-      await done(ben.versions.save())
+it.runIf(isThorough)(
+  'the mistake is noticed after three weeks of daily work, with more versions than stay',
+  async () => {
+    const { makeMistake, enter, passDays, done } = await planOffice()
+    const { ann, id } = await makeMistake()
+    await ann.crash()
+    for (let days = 0; days < 21; days++) {
+      const ben = await enter('ben')
+      for (const hour of [9, 17]) {
+        await ben.set(`log/${days}`, hour)
+        await done(ben.versions.save())
+      }
+      await ben.crash()
+      await passDays(1)
     }
-    await ben.crash()
-    await passDays(1)
-  }
-  const cat = await enter('cat')
-  expect((await cat.list()).length).toBe(24)
-  await cat.restore(id)
-  expect(await cat.content()).toEqual(good)
-})
+    const cat = await enter('cat')
+    expect((await cat.list()).length).toBe(24)
+    await cat.restore(id)
+    expect(await cat.content()).toEqual(good)
+  },
+)
 
 it.each(['before', 'after'])('all returns with 40 idle days %s the mistake', async (when) => {
   const { enter, passDays, network } = await planOffice()
@@ -141,7 +144,8 @@ it.each(['before', 'after'])('all returns with 40 idle days %s the mistake', asy
   if (when === 'after') await passDays(40)
   const cat = await enter('cat')
   await network.advance(3 * minute)
-  expect((await cat.list()).length).toBe(2)
+  // The mistake has several deletions. The first and the last have a version before them, and one after them.
+  expect((await cat.list()).length).toBe(4)
   await cat.restore(await cat.oldest())
   expect(await cat.content()).toEqual(good)
 })

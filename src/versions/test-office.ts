@@ -100,7 +100,7 @@ export async function planOffice(where: string | MailboxStorage = '/signal', see
     const list = () => done(versions.list())
     const restore = (id: string) => done(versions.restore(id))
     const oldest = async () => (await list()).at(-1)?.id ?? 'none'
-    return { ...person, versions, text, saved, content, replace, list, restore, oldest }
+    return { ...person, versions, provider, text, saved, content, replace, list, restore, oldest }
   }
 
   /** Ann writes `good`, her page files it by itself, and she replaces it by `junk`. */

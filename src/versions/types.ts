@@ -23,11 +23,11 @@ export interface VersionsOptions {
 
 export interface Version {
   readonly id: string
-  /** When it was filed: by the server's clock if the page can read that, and else by the page's. */
+  /** When the room had this state: by the server's clock if the page can read that, and else by the page's. */
   readonly at: number
   /** The `user` of the page that has filed it. The work in it may be another person's. */
   readonly user: string
-  /** That of `save`, `'before a restore'`, or empty. Any member can write any text here. */
+  /** That of `save`, `'before a restore'`, `'with offline edits'`, or empty. Any member can write any text here. */
   readonly label: string
   /** Its size on the server. */
   readonly bytes: number

@@ -19,6 +19,8 @@ export interface StoredVersion {
   readonly bytes: number
   /** As `WaitingStore.knownAt` at the deletion. */
   readonly knownAt: number
+  /** The time of the deletion by the page's clock, ms since 1970. Absent before 0.17.0. */
+  readonly at?: number | undefined
 }
 
 export class WaitingStore {

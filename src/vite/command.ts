@@ -2,12 +2,15 @@
 import { relative } from 'node:path'
 import process from 'node:process'
 import type { Plugin, ResolvedConfig } from 'vite'
-import { signalingPortDefault } from '../signaling/server/server.js'
+import { type SignalingServerOptions, signalingPortDefault } from '../signaling/server/server.js'
 
 /** Without `--no`, npx would install the package `comity` of the npm registry, which is another project. */
 const program = 'npx --no comity'
 
-export function commandHooks(revocable: boolean): Pick<Plugin, 'writeBundle' | 'closeBundle'> {
+/** The options of the plugin's server, which each printed command has to repeat. */
+export type Access = Pick<SignalingServerOptions, 'revocable' | 'identify'>
+
+export function commandHooks(flags: string): Pick<Plugin, 'writeBundle' | 'closeBundle'> {
   /** What the build has written for browsers. A failed build, a library and a server's code have nothing. */
   let written: { folder: string; hasPages: boolean } | undefined
   return {
@@ -25,32 +28,33 @@ export function commandHooks(revocable: boolean): Pick<Plugin, 'writeBundle' | '
         written = undefined
         if (output === undefined || this.meta.watchMode) return
         const config = this.environment.getTopLevelConfig()
-        if (output.hasPages) config.logger.info(describe(output.folder, config, revocable))
+        if (output.hasPages) config.logger.info(describe(output.folder, config, flags))
         // Astro's preview loads no plugin, so only the build can tell.
-        else warnOfNoServer(config, "a framework's build", revocable)
+        else warnOfNoServer(config, "a framework's build", flags)
       },
     },
   }
 }
 
 /** It is a warning, since Nuxt hides a build's other lines. */
-export function warnOfNoServer({ logger }: ResolvedConfig, where: string, revocable: boolean): void {
+export function warnOfNoServer({ logger }: ResolvedConfig, where: string, flags: string): void {
   logger.warn(`comity: the plugin gives no server to ${where}. If your app has none, run
 
-  ${program} signal --host 127.0.0.1 --port ${signalingPortDefault}${passFlag(revocable)}
+  ${program} signal --host 127.0.0.1 --port ${signalingPortDefault}${flags}
 
 and pass { server: 'ws://127.0.0.1:${signalingPortDefault}' } to openRoom. comity({ printCommand: false }) hides this note.
 `)
 }
 
-function describe(folder: string, { base }: ResolvedConfig, revocable: boolean): string {
-  const [files, flags] = [argumentOf(folder), passFlag(revocable)]
+function describe(folder: string, { base }: ResolvedConfig, flags: string): string {
+  const files = argumentOf(folder)
   if (['/', './', ''].includes(base))
     return `\nServe this build, with signaling and mailboxes:\n\n  ${program} serve ${files} --http${flags}\n`
   return `\nServe ${files} at ${base}, and let that host pass /signal on to this server:\n\n  ${program} signal${flags}\n`
 }
 
-function passFlag(revocable: boolean): string {
+export function flagsOf({ revocable, identify }: Access): string {
+  if (identify) return ' --identify URL_OF_YOUR_BACKEND'
   return revocable ? '' : ' --no-revocable'
 }
 

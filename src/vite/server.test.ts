@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { type IncomingMessage, request } from 'node:http'
@@ -17,10 +17,13 @@ import {
 } from 'vite'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type ClientOptions, WebSocket } from 'ws'
+import { resolveFlag } from '../../scripts/tree.js'
 import { keptCertificate } from '../command/serve/certificate.js'
 import { httpStorage } from '../mailbox/storage/http.js'
 import { box, changePass, copyOf, newFolder, privateRoom, put, start } from '../signaling/mailbox/test-mailbox.js'
 import { headLine, mailboxQuery } from '../signaling/mailbox-protocol.js'
+import { goodbyeReason } from '../signaling/protocol.js'
+import { accountAt } from '../signaling/server/test-logins.js'
 import { RawClient } from '../signaling/test-kit.js'
 import { type ComityPluginOptions, comity } from './index.js'
 
@@ -58,6 +61,42 @@ it('dev and preview answer /signal at once, each with its own mailboxes, whateve
   for (const origin of [dev, built]) await ping(origin)
   await put(mailboxOf(dev), copy)
   expect([await mailboxOf(dev).list(box), await mailboxOf(built).list(box)]).toEqual([[copy.id], []])
+})
+
+it.skipIf(process.platform === 'win32')(
+  '[X15] Ctrl+C says goodbye to the pages, and still ends the process',
+  async () => {
+    const program = `
+    const { createServer } = await import('vite')
+    const { comity } = await import(${JSON.stringify(new URL('index.ts', import.meta.url).href)})
+    const config = ${JSON.stringify({ root: newFolder(), configFile: false, logLevel: 'silent', server: loopback })}
+    const server = await (await createServer({ ...config, plugins: [comity()] })).listen()
+    console.log(server.resolvedUrls.local[0])`
+    const child = spawn(process.execPath, [resolveFlag, '--input-type=module', '-e', program])
+    onTestFinished(() => void child.kill('SIGKILL'))
+    const [printed] = await once(child.stdout, 'data')
+    const client = new RawClient(socketOf(new URL(String(printed)).origin))
+    await client.opened
+    await client.settle()
+    child.kill('SIGINT')
+    const [closed, [, signal]] = await Promise.all([client.closed, once(child, 'exit')])
+    expect([closed, signal]).toEqual([{ code: 1001, reason: goodbyeReason }, 'SIGINT'])
+  },
+  60_000,
+)
+
+it('with `identify`, dev and preview give an account only to their own pages', async () => {
+  const plugin = comity({ identify: ({ headers }) => headers['cookie'] === 'ann' && { user: 7, name: 'Ann' } })
+  const config = { ...configOf(newFolder(), {}), plugins: [plugin] }
+  for (const server of [await (await createServer(config)).listen(), await preview(config)]) {
+    onTestFinished(() => server.close())
+    const origin = originOf(server)
+    expect((await accountAt(socketOf(origin), { origin, cookie: 'ann' })).user).toBe('7')
+    await expect(accountAt(socketOf(origin), { origin })).rejects.toThrow('no login')
+    await expect(accountAt(socketOf(origin), { origin: 'http://localhost:1', cookie: 'ann' })).rejects.toThrow(
+      'no pages',
+    )
+  }
 })
 
 it.each([

@@ -187,7 +187,7 @@ export class DocumentSync {
       const question = uint53()
       this.#asked = { peerId, question }
       const data = this.#context.content.stateVector()
-      this.#streams.get(peerId)?.outbox.add({ type: 'ask', data, question, flushes: true })
+      this.#streams.get(peerId)?.outbox.add({ type: 'ask', data, question })
     }
     this.#answerFlushes()
     this.#listener.changed()

@@ -6,7 +6,9 @@ import type { ComityError } from '../client/errors.js'
 import { type Attaching, attachKey, type Part, type PartMessage, type PartPort } from '../guests/guest/part.js'
 
 /** A provider, as its visit sees it. */
-type Turn = Required<Pick<Part, 'linked' | 'unlinked' | 'stalled' | 'receive' | 'end' | 'hurry' | 'isSending'>>
+type Turn = Required<
+  Pick<Part, 'linked' | 'unlinked' | 'stalled' | 'receive' | 'end' | 'hurry' | 'hidden' | 'isSending'>
+>
 
 const partsOf = new WeakMap<Attaching, Map<string, DocumentPart>>()
 
@@ -67,6 +69,11 @@ class DocumentPart implements Part {
 
   hurry(): void {
     this.#turns[0]?.hurry()
+    this.hidden()
+  }
+
+  hidden(): void {
+    for (const turn of this.#turns) turn.hidden()
   }
 
   end(error: ComityError): void {

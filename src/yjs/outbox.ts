@@ -64,7 +64,7 @@ export class Outbox {
   }
 
   answer({ data, question }: Message, settled?: Settled): void {
-    const message = (): Message => ({ type: 'answer', data: this.#context.content.diff(data), question, flushes: true })
+    const message = (): Message => ({ type: 'answer', data: this.#context.content.diff(data), question })
     this.#waiting.push({ message, question, settled })
     this.#sendWaiting()
   }
@@ -79,7 +79,7 @@ export class Outbox {
     if (this.#updates.length > 0) this.#sendUpdates()
     for (const { question, settled } of this.#waiting.splice(0)) {
       if (question === undefined) continue
-      this.#send({ type: 'answer', data: noUpdate, question, flushes: true })
+      this.#send({ type: 'answer', data: noUpdate, question })
       settled?.(false)
     }
     this.end()

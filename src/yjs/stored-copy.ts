@@ -5,12 +5,14 @@
  * write, and opens a closed database again. It also flushes the page's own edits, which the library leaves to the
  * operating system.
  */
-import { type Doc, encodeStateAsUpdate } from 'yjs'
+import { applyUpdate, type Doc, encodeStateAsUpdate } from 'yjs'
+import { removeTexts, withStorage } from '../client/app-texts.js'
 import type { EntryPeer } from '../client/entry-peer.js'
 import { StorageError } from '../client/errors.js'
 import type { Timer } from '../shared/instant.js'
 import { StorageFault, storageFaultOf } from '../shared/storage-fault.js'
-import { IndexeddbPersistence } from './packages.js'
+import { LastEdits } from './last-edits.js'
+import { IndexeddbPersistence, mergeUpdates } from './packages.js'
 
 /** The object store in which `y-indexeddb` keeps updates. */
 const updatesStore = 'updates'
@@ -32,6 +34,10 @@ export class StoredCopy {
   readonly #fail: (fault: StorageFault) => void
   #resolve: () => void = () => {}
   readonly #peer: EntryPeer
+  readonly #last: LastEdits
+  readonly #listening = new AbortController()
+  /** True from `pagehide` until the page returns from the back/forward cache. The app's own listener may run last. */
+  #isEnding = false
   #isClosed = false
   /** Counts the page's own edits, and those of them that are flushed. */
   readonly #edits = { made: 0, saved: 0 }
@@ -62,7 +68,25 @@ export class StoredCopy {
       this.#resolve = resolve
     })
     this.#database = database
+    const storage = (): Storage | null => withStorage('localStorage', (found) => found)
+    this.#last = new LastEdits({ storage, prefix: `${database}:`, id: doc.clientID }, mergeUpdates)
+    const hear = ({ type }: Event): void => {
+      this.#isEnding = type === 'pagehide'
+      if (this.#isEnding) this.#last.leave()
+      else this.#last.withdraw()
+    }
+    for (const type of ['pagehide', 'pageshow']) globalThis.addEventListener?.(type, hear, this.#listening)
     this.origin = this.#open(doc)
+    void this.loaded.then(() => this.#takeLastEdits(doc))
+  }
+
+  /** They count as this page's own edits, so it stores them as such. */
+  async #takeLastEdits(doc: Doc): Promise<void> {
+    if (this.#isClosed) return
+    const forget = this.#last.take((update) => applyUpdate(doc, update, this))
+    const { made } = this.#edits
+    await this.save()
+    if (this.#edits.saved >= made) forget()
   }
 
   /** The library stores the whole document, and adds what the disk has. */
@@ -118,9 +142,11 @@ export class StoredCopy {
   }
 
   /** The page itself has changed the document. */
-  edited(): void {
+  edited(update?: Uint8Array): void {
     if (!this.#isWanted) return
     this.#edits.made += 1
+    if (update && !this.#isClosed) this.#last.add(update, this.#edits.made)
+    if (this.#isEnding) this.#last.leave()
     this.#uncount ??= this.#peer.connection.unsaved.add()
     this.#saveIn(flushAfter)
   }
@@ -138,13 +164,13 @@ export class StoredCopy {
     if (this.#lacks(this.#edits.made)) this.#lastWrite = this.#write()
     this.#isWanted = false
     this.#end()
-    void this.#lastWrite.then(() => this.#endCount())
+    void this.#lastWrite.then(() => {
+      this.#listening.abort()
+      this.#endCount()
+    })
   }
 
-  /**
-   * When a page has gone, a browser drops each transaction that has no `commit()`, and may drop one that waits
-   * for another. So the edits of a `pagehide` listener share one.
-   */
+  /** When a page has gone, a browser drops each transaction that has no `commit()`. */
   #batchIn(database: IDBDatabase): IDBTransaction {
     if (this.#batch) return this.#batch
     const batch = database.transaction(updatesStore, 'readwrite')
@@ -206,7 +232,9 @@ export class StoredCopy {
       })
       if (type === 'abort') return
       this.#aborts.mended = seen
-      if (this.#aborts.seen === seen) this.#edits.saved = made
+      if (this.#aborts.seen !== seen) return
+      this.#edits.saved = made
+      this.#last.drop(made)
       if (this.#edits.saved === this.#edits.made) this.#endCount()
     } catch (error) {
       this.#reopen(persistence, storageFaultOf(error, 'closed'))
@@ -253,12 +281,14 @@ export class StoredCopy {
   #stop(fault: StorageFault): void {
     if (this.#isClosed) return
     this.#end()
+    this.#listening.abort()
     this.#fail(fault)
   }
 }
 
 /** Resolves when the database is gone. Rejects with `StorageError`. */
 export function deleteCopy(database: string): Promise<void> {
+  removeTexts(`${database}:`)
   return new Promise((resolve, reject) => {
     const request = indexedDB.deleteDatabase(database)
     request.onsuccess = () => resolve()

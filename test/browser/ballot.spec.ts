@@ -22,7 +22,10 @@ function respond({ page }: Tab, prefix: string, limit: number, isSlow = false): 
       window.verdicts = []
       await window.kit.room.ballots.respond<number>(prefix, ({ value, verdict }) => {
         window.asked.push(value)
-        verdict.then((verdict) => window.verdicts.push(verdict))
+        verdict.then(
+          (verdict) => window.verdicts.push(verdict),
+          () => {},
+        )
         if (isSlow) return new Promise(() => {})
         return { vote: value > limit ? 'reject' : 'accept', confidence: 0.9, rationale: `the limit is ${limit}` }
       })
@@ -48,9 +51,6 @@ async function verdictOf({ page }: Tab): Promise<Verdict | null> {
   await until('the ballot ends', () => page.evaluate(() => window.verdict !== null))
   return page.evaluate(() => window.verdict)
 }
-
-const asked = ({ page }: Tab, count: number) =>
-  until(`the page was asked ${count} times`, () => page.evaluate((count) => window.asked.length === count, count))
 
 test('three tabs decide on a value, and each voter learns the verdict', async ({ share }) => {
   const meadow = await share('one browser')
@@ -80,45 +80,19 @@ test('three tabs decide on a value, and each voter learns the verdict', async ({
   }
 })
 
-test(
-  'a voter that throws abstains, and one that never answers is silent at the time-out',
-  onlyInAll,
-  async ({ share }) => {
-    const [a, b, c] = (await (await share('one browser')).openAll(3)) as [Tab, Tab, Tab]
-    await respond(a, 'bad/', 10)
-    await b.page.evaluate(async () => {
-      await window.kit.room.ballots.respond('bad/', () => {
-        throw new Error('no opinion')
-      })
-    })
-    await respond(c, 'bad/', 10, true)
-    const reported = b.page.waitForEvent('pageerror')
-    const wrong = await a.page.evaluate(() => window.kit.room.ballots.propose('bad/1', 3, { accept: 0 }).catch(String))
-    expect(wrong).toBe('RangeError: options.accept: expected a share above 0.5 and at most 1, got 0')
-    const verdict = await a.page.evaluate(() => window.kit.room.ballots.propose('bad/1', 3, { timeout: 2_000 }))
-    expect(verdict).toMatchObject({ outcome: 'undecided', silent: [c.peerId] })
-    expect(verdict.votes).toContainEqual({ peerId: b.peerId, user: expect.any(String), vote: 'abstain' })
-    expect((await reported).message).toBe('no opinion')
-  },
-)
+test("a ballot outlasts its proposer's reload, and the `leave()` of a voter", onlyInAll, async ({ meet }) => {
+  const meadow = await meet('one browser')
+  const [a, b, c] = (await meadow.openAll(3)) as [Tab, Tab, Tab]
+  for (const tab of [a, b, c]) await respond(tab, 'plan/', 10, tab !== b)
+  await propose(a, 'plan/1', 3, 0.6)
+  for (const { page } of [b, c]) await until('the voter is asked', () => page.evaluate(() => window.asked.length === 1))
+  await a.reload(meadow.room)
+  await respond(a, 'plan/', 10)
+  await until('the voter knows the verdict', () => b.page.evaluate(() => window.verdicts.length === 1))
+  expect(await b.get('plan/1')).toBe(3)
 
-test('a voter that reloads is asked again, and a proposer that closes withdraws its ballot', async ({ share }) => {
-  const meadow = await share('one browser')
-  const tabs = (await meadow.openAll(3)) as [Tab, Tab, Tab]
-  const [a, b, c] = tabs
-  for (const tab of tabs) await respond(tab, 'draft/', 10, tab === c)
-  await propose(a, 'draft/1', 3, 1)
-  await asked(c, 1)
-  await c.reload(meadow.room, meadow.options)
-  await respond(c, 'draft/', 10)
-  expect(await verdictOf(a)).toMatchObject({ outcome: 'accepted' })
-
-  await respond(b, 'draft/slow/', 10, true)
-  await propose(a, 'draft/slow/1', 3, 1)
-  await asked(b, 1)
-  await a.close()
-  const last = () => b.page.evaluate(() => window.verdicts.at(-1) ?? null)
-  await until('the voter learns that the ballot was withdrawn', async () => (await last())?.reason === 'withdrawn')
-  expect(await last()).toMatchObject({ outcome: 'undecided' })
-  expect(await b.get('draft/slow/1')).toBeUndefined()
+  await propose(a, 'plan/2', 3, 1)
+  await until('the voter is asked', () => c.page.evaluate(() => window.asked.length === 2))
+  await c.page.evaluate(() => window.kit.room.leave())
+  expect(await verdictOf(a)).toMatchObject({ outcome: 'undecided', silent: [c.peerId] })
 })

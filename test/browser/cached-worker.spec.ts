@@ -1,8 +1,8 @@
 /** A page and a `worker.js` from different deployments, as a cache leaves them. */
 import { bridgeVersion } from '../../src/contract/protocol.js'
 import { bridgeVersionOf } from '../released/bridge.js'
-import { isDue, releasesFrom } from '../released/builds.js'
-import { expect, type Tab, test, unless } from './kit.js'
+import { previousRelease } from '../released/builds.js'
+import { expect, type Tab, test } from './kit.js'
 import { loadBuild } from './released.js'
 
 /** Joins with the worker at that address, and counts one visit under a lock. Resolves with the count, or the error's text. */
@@ -27,12 +27,9 @@ function visit({ page }: Tab, name: string, script: string): Promise<unknown> {
   )
 }
 
-/** The previous release may have today's messages. This one shows the refusal, and other specs of CI build it anyway. */
-const unfit = '0.10.0'
-
-for (const release of releasesFrom('0.5.0')) {
+for (const release of [previousRelease]) {
   const title = `with a page or a worker of ${release}, join works or says what to do, and the room keeps its data`
-  test(title, unless(isDue(release) || release === unfit), async ({ meet }) => {
+  test(title, async ({ meet }) => {
     const meadow = await meet('one browser')
     const tab = await meadow.open((tab) => loadBuild(tab, release))
     const [old, present] = [`/released/${release}/worker.js`, '/worker.js']

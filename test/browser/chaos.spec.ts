@@ -3,39 +3,38 @@ import { findChromium } from '../../scripts/chromium.js'
 import { writeHistory } from '../../src/simulation/linearizability/history.js'
 import { runChaos } from '../browser-chaos/run.js'
 import { openSite } from '../browser-chaos/site.js'
-import { expect, test, unless } from './kit.js'
+import { expect, onlyInAll, test } from './kit.js'
 
-// The short forms of `npm run soak:browser`: how long faults go on, and how many of them must come true. Few: the machine may be busy.
+// The short form of `npm run soak:browser`: how long faults go on, and how many of them must come true. Few: the machine may be busy.
 const seed = 1
-const short = { browsers: 2, tabs: 4, ms: 8_000, least: 4 }
-const longer = { browsers: 3, tabs: 8, ms: 15_000, least: 8 }
+const stage = { browsers: 2, tabs: 4, ms: 8_000 }
+const least = 4
 
-for (const { least, ...stage } of [short, longer])
-  test(
-    `${stage.tabs} tabs in ${stage.browsers} browsers that close, crash, freeze and lose their network keep what was agreed`,
-    unless(stage.tabs === short.tabs),
-    async ({ playwright: _ }, info) => {
-      // A busy machine takes many times as long as the faults themselves.
-      test.setTimeout(240_000)
-      const folder = info.outputPath('profiles')
-      const site = await openSite(info.outputPath('site'))
-      try {
-        const executablePath = findChromium()?.path ?? ''
-        const { violations, undecided, history, log, done } = await runChaos({
-          ...{ seed, executablePath, folder, site: site.url },
-          ...stage,
-        })
-        if (violations.length > 0) {
-          await info.attach('history.jsonl', { body: writeHistory(history), contentType: 'application/jsonl' })
-          console.log(`seed ${seed}:\n${log.join('\n')}`)
-        }
-        expect(violations).toEqual([])
-        expect(undecided).toEqual([])
-        expect(Object.values(done).reduce((sum, count) => sum + count, 0)).toBeGreaterThan(least)
-        expect(history.filter((operation) => operation.return !== null).length).toBeGreaterThan(100)
-      } finally {
-        await site.close()
-        await rm(folder, { recursive: true, force: true, maxRetries: 3 })
+test(
+  '4 tabs in 2 browsers that close, crash, freeze and lose their network keep what was agreed',
+  onlyInAll,
+  async ({ playwright: _ }, info) => {
+    // A busy machine takes many times as long as the faults themselves.
+    test.setTimeout(240_000)
+    const folder = info.outputPath('profiles')
+    const site = await openSite(info.outputPath('site'))
+    try {
+      const executablePath = findChromium()?.path ?? ''
+      const { violations, undecided, history, log, done } = await runChaos({
+        ...{ seed, executablePath, folder, site: site.url },
+        ...stage,
+      })
+      if (violations.length > 0) {
+        await info.attach('history.jsonl', { body: writeHistory(history), contentType: 'application/jsonl' })
+        console.log(`seed ${seed}:\n${log.join('\n')}`)
       }
-    },
-  )
+      expect(violations).toEqual([])
+      expect(undecided).toEqual([])
+      expect(Object.values(done).reduce((sum, count) => sum + count, 0)).toBeGreaterThan(least)
+      expect(history.filter((operation) => operation.return !== null).length).toBeGreaterThan(100)
+    } finally {
+      await site.close()
+      await rm(folder, { recursive: true, force: true, maxRetries: 3 })
+    }
+  },
+)

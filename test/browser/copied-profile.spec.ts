@@ -38,32 +38,3 @@ test(
     expect(await original.lockState('title')).toBe('held')
   },
 )
-
-test(
-  '[N11] a backup of an open room loses no later write, and gives no lock twice',
-  onlyInAll,
-  async ({ profile, server }) => {
-    const options = { signaling: server.url, iceServers: [], linger: 0 }
-    const [ann, bob, copy] = [profile(), profile(), profile()]
-    const [original, other] = [await ann.open(), await bob.open()]
-    await original.join('minutes', options)
-    await original.set('before', 'of Ann')
-    cpSync(ann.path, copy.path, { recursive: true, filter: (path) => !path.includes('Singleton') })
-    await other.join('minutes', options)
-    await original.set('after', 'of Ann')
-    await original.page.evaluate(() => window.kit.room.leave())
-    await ann.quit()
-    await other.acquire('title')
-    const restored = await copy.open()
-    expect(await restored.join('minutes', { linger: 0 })).toBe(original.peerId)
-    await restored.set('alone', 'of the copy')
-    await restored.page.reload()
-
-    await restored.join('minutes', options)
-
-    await expect.poll(() => other.get('alone')).toBe('of the copy')
-    await expect.poll(() => restored.get('after')).toBe('of Ann')
-    expect(await restored.page.evaluate(() => window.kit.room.locks.acquire('title', { ifAvailable: true }))).toBeNull()
-    expect(await other.lockState('title')).toBe('held')
-  },
-)

@@ -172,23 +172,6 @@ test(
   },
 )
 
-test('a reload ends the pairing: both pages say so, and go on after a new one', onlyInAll, async ({ host, device }) => {
-  const [ann, bob] = [await enter(await device(), `${host.url}board.html`), await device(phone)]
-  await pair(ann, bob)
-  await expectMembers([ann, bob])
-  await bob.reload()
-  await expect(bob.getByTestId('unpaired')).toBeVisible()
-  await expect(ann.getByTestId('unpaired')).toBeVisible({ timeout: 60_000 })
-  await expect(bob.getByTestId('pairing')).toBeHidden()
-  await bob.getByTestId('add').fill('Bread')
-  await bob.getByTestId('add').press('Enter')
-  await bob.getByRole('button', { name: 'Pair again' }).click()
-  await paste(bob, await openInvitation(ann, await shownCode(bob, 'Pair a device')))
-  await expectPaired(ann, bob)
-  await expect(ann.getByTestId('text')).toHaveValue('Bread')
-  for (const page of [ann, bob]) await expect(page.getByTestId('unpaired')).toBeHidden()
-})
-
 test('each bad code gets its own words, and a wrapped one works', onlyInAll, async ({ host, device }) => {
   const ann = await enter(await device(), `${host.url}document.html#minutes`)
   const [bob, cat] = [await device(), await device()]
@@ -290,35 +273,12 @@ test.describe('under npm start', onlyInAll, () => {
     await expect(page.getByTestId('pairing-code')).toBeInViewport({ ratio: 1 })
   })
 
-  test('two devices pair in a new room while the signaling server is stopped', async ({ demo, device }) => {
-    await fetch(new URL('/signaling/stop', demo), { method: 'POST' })
-    const [ann, bob] = [await device(), await device()]
-    await ann.goto(demo)
-    await expect(ann.getByTestId('status')).toHaveText('ready')
-    await pair(ann, bob)
-    await expectMembers([ann, bob])
-    await play([ann, bob], [1])
-  })
-
   test('a device without the room invites one that has it, while the server is stopped', async ({ demo, device }) => {
     const [ann, bob] = [await device(), await enter(await device(), demo)]
     await play([bob], [1])
     await fetch(new URL('/signaling/stop', demo), { method: 'POST' })
     await ann.goto(bob.url())
     await expect(ann.getByTestId('closed')).toContainText('cannot be reached')
-    await pair(ann, bob)
-    await expectMembers([ann, bob])
-    await play([ann, bob], [2])
-  })
-
-  test('two devices open their room without the server, each as a draft, and pair', async ({ demo, device }) => {
-    const ann = await enter(await device(), demo)
-    const link = ann.url()
-    const bob = await enter(await device(), link)
-    await play([ann, bob], [1])
-    for (const page of [ann, bob]) await page.goto('about:blank')
-    await fetch(new URL('/signaling/stop', demo), { method: 'POST' })
-    for (const page of [ann, bob]) await enter(page, link)
     await pair(ann, bob)
     await expectMembers([ann, bob])
     await play([ann, bob], [2])

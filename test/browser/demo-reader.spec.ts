@@ -47,7 +47,7 @@ test('a reader follows the text and its editor through a change of member, until
   await expect(eve.getByRole('status')).toHaveText(/^Live/)
 
   await bob.goto('about:blank')
-  await expect(eve.getByRole('status')).toHaveText(/^Not live.*No editor is online/)
+  await expect(eve.getByRole('status')).toHaveText(/^Not live.*No editor has the document open/)
   await expect(eve.getByTestId('text-1')).toHaveText('From Bob')
   await bob.goBack()
   await bob.setViewportSize(phone.viewport)
@@ -56,7 +56,13 @@ test('a reader follows the text and its editor through a change of member, until
   await expect(bob.getByTestId('readers')).toContainText(await nameOf(eve))
   await expectFitsPhone(bob)
 
+  const setOffline = (isOffline: boolean) =>
+    bob.getByLabel('Work offline').evaluate((box: HTMLInputElement, to) => box.checked === to || box.click(), isOffline)
+  await setOffline(true)
+  await expect(bob.getByText('You are offline')).toBeAttached()
   await press(bob, 'End the link')
+  await expect(bob.getByText('The link has not ended yet.')).toBeVisible()
+  await setOffline(false)
   await expect(eve.getByRole('heading')).toHaveText('This link has been ended')
   await expect(eve.getByTestId('text-1')).toHaveCount(0)
   await expect(bob.getByText('The link has ended.')).toBeVisible()

@@ -1,12 +1,56 @@
 /** The demo's document, and the panel beside it. */
 import type { Page } from '@playwright/test'
 import decodeQR from 'qr/decode.js'
-import { enter, expect, expectFitsPhone, nameOf, phone, setServer, summaryOf, test, wallIn } from './demo.js'
+import {
+  enter,
+  expect,
+  expectFitsPhone,
+  nameOf,
+  phone,
+  setServer,
+  startServer,
+  summaryOf,
+  test,
+  wallIn,
+} from './demo.js'
 import { onlyInAll } from './kit.js'
 
 const textOf = (page: Page, number = 1) => page.getByTestId(`text-${number}`)
 const stateOf = (page: Page, number = 1) => page.getByTestId(`state-${number}`)
 const expectHolds = (page: Page) => expect(stateOf(page)).toHaveText(/^Yours until/)
+
+for (const how of ['Stop', 'Ctrl+C'])
+  test(
+    `[X15] three tabs: a lock and its name tag go on after ${how}, and through a reload`,
+    onlyInAll,
+    async ({ context, demo }) => {
+      const own = how === 'Stop' ? undefined : await startServer()
+      try {
+        const ann = await enter(await context.newPage(), own ? `${own.url}document` : demo)
+        const [ben, cem] = [
+          await enter(await context.newPage(), ann.url()),
+          await enter(await context.newPage(), ann.url()),
+        ]
+        await ann.getByTestId('edit-1').click()
+        await expectHolds(ann)
+        for (const page of [ann, ben, cem]) await expect(summaryOf(page)).toHaveText('Saved')
+        if (own) await cem.waitForFunction(() => navigator.serviceWorker.controller)
+        await (own ? own.stop() : setServer(cem, 'stopped'))
+        await textOf(ann).fill('Milk.')
+        await ben.getByTestId('edit-2').click()
+        await expect(stateOf(ben, 2)).toHaveText(/^Yours until/)
+        await cem.reload()
+        await expect(cem.getByText(`${await nameOf(ann)} is editing`)).toBeVisible()
+        await cem.getByTestId('edit-1').click()
+        await expect(stateOf(ann)).toContainText(`Next:${await nameOf(cem)}`)
+        await ann.getByTestId('done-1').click()
+        await expectHolds(cem)
+        await expect(textOf(cem)).toHaveValue('Milk.')
+      } finally {
+        await own?.stop()
+      }
+    },
+  )
 
 test('three browsers over WebRTC: edits and the line for a lock go on after Stop, and a new browser is told why it waits', async ({
   demo,
@@ -59,68 +103,58 @@ test('three browsers over WebRTC: edits and the line for a lock go on after Stop
   await expect(textOf(dan)).toBeEditable()
 })
 
-test('links through the server: the panel says that they end, Stop gives no second holder, and no text is lost', async ({
-  demo,
-  device,
-}) => {
-  const [ann, ben] = [await enter(await device(), demo), await device()]
-  await ben.addInitScript(wallIn)
-  await enter(ben, ann.url())
-  await expect(ann.getByTestId('outlook')).toContainText(
-    `${await nameOf(ben)} goes through the server, and ends with it`,
-  )
-  await ann.getByTestId('edit-1').click()
-  await expectHolds(ann)
-  await textOf(ann).fill('Monday')
-  await expect(textOf(ben)).toHaveValue('Monday')
-  await ann.getByTestId('done-1').click()
-  await expect(textOf(ben)).toBeEditable()
-  for (const page of [ann, ben]) await expect(summaryOf(page)).toHaveText('Saved')
+test(
+  'links through the server: the panel says that they end, Stop gives no second holder, and no text is lost',
+  onlyInAll,
+  async ({ demo, device }) => {
+    const [ann, ben] = [await enter(await device(), demo), await device()]
+    await ben.addInitScript(wallIn)
+    await enter(ben, ann.url())
+    await expect(ann.getByTestId('outlook')).toContainText(
+      `${await nameOf(ben)} goes through the server, and ends with it`,
+    )
+    await ann.getByTestId('edit-1').click()
+    await expectHolds(ann)
+    await textOf(ann).fill('Monday')
+    await expect(textOf(ben)).toHaveValue('Monday')
+    await ann.getByTestId('done-1').click()
+    await expect(textOf(ben)).toBeEditable()
+    for (const page of [ann, ben]) await expect(summaryOf(page)).toHaveText('Saved')
 
-  await setServer(ann, 'stopped')
-  for (const [page, day] of [
-    [ann, 'Tuesday'],
-    [ben, '<b>Friday</b>'],
-  ] as const) {
-    await expect(page.getByTestId('member').getByText('via the server')).toHaveCount(0)
-    await expect(summaryOf(page)).toContainText('The server does not answer')
-    await page.getByTestId('edit-1').click()
-    await expect(stateOf(page)).toHaveText('The lock waits for a connection. You can type.')
-    await textOf(page).fill(day)
-    await expect(summaryOf(page)).toContainText('Only on this device')
-  }
-  await ben.goto('about:blank')
-  await setServer(ann, 'running')
-  await expect(summaryOf(ann)).toHaveText('Saved')
-  await ben.goBack()
-  await expect(ben.getByText('Two changes collided')).toBeVisible()
-  await ben.reload()
-  await expect(ben.getByRole('definition')).toHaveText([/Tuesday/, /<b>Friday<\/b>/])
-  await ben.getByRole('button', { name: 'Use the unsaved value' }).click()
-  for (const page of [ann, ben]) await expect(textOf(page)).toHaveValue('<b>Friday</b>')
+    await setServer(ann, 'stopped')
+    for (const [page, day] of [
+      [ann, 'Tuesday'],
+      [ben, '<b>Friday</b>'],
+    ] as const) {
+      await expect(page.getByTestId('member').getByText('via the server')).toHaveCount(0)
+      await expect(summaryOf(page)).toContainText('The server does not answer')
+      await page.getByTestId('edit-1').click()
+      await expect(stateOf(page)).toHaveText('The lock waits for a connection. You can type.')
+      await textOf(page).fill(day)
+      await expect(summaryOf(page)).toContainText('Only on this device')
+    }
+    await ben.goto('about:blank')
+    await setServer(ann, 'running')
+    await expect(summaryOf(ann)).toHaveText('Saved')
+    await ben.goBack()
+    await expect(ben.getByText('Two changes collided')).toBeVisible()
+    await ben.reload()
+    await expect(ben.getByRole('definition')).toHaveText([/Tuesday/, /<b>Friday<\/b>/])
+    await ben.getByRole('button', { name: 'Use the unsaved value' }).click()
+    for (const page of [ann, ben]) await expect(textOf(page)).toHaveValue('<b>Friday</b>')
 
-  const long = 'word '.repeat(14_000)
-  await textOf(ann, 2).fill(long)
-  await expect(ann.getByTestId('problem-2')).toContainText('The limit is 65,536 bytes')
-  expect(await textOf(ann, 2).inputValue()).toBe(long)
-})
-
-test('two browsers that never meet edit the room of a name in turn', async ({ demo, device }) => {
-  const [ann, ben] = [await device(), await device()]
-  for (const [visit, page] of [ann, ben, ann].entries()) {
-    await enter(page, `${demo}#minutes`)
-    if (visit > 0) await expect(textOf(page)).toHaveValue(`Visit ${visit - 1}`)
-    await textOf(page).fill(`Visit ${visit}`)
-    await textOf(page).blur()
-    await expect(summaryOf(page)).toHaveText('Saved')
-    await page.goto('about:blank')
-  }
-})
+    const long = 'word '.repeat(14_000)
+    await textOf(ann, 2).fill(long)
+    await expect(ann.getByTestId('problem-2')).toContainText('The limit is 65,536 bytes')
+    expect(await textOf(ann, 2).inputValue()).toBe(long)
+  },
+)
 
 test('a page whose worker is crashed loses its paragraph, and edits again', onlyInAll, async ({ context, demo }) => {
   const [ann, ben] = [await enter(await context.newPage(), demo), await enter(await context.newPage(), demo)]
   await ann.getByTestId('edit-1').click()
   await ben.getByRole('button', { name: 'Wait to edit' }).click()
+  await ann.getByText('More experiments').click()
   await ann.getByTestId('end-worker').click()
   await expectHolds(ben)
   await expect(ann.getByTestId('problem-1')).toContainText('You have lost this paragraph')

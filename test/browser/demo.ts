@@ -1,4 +1,5 @@
 /** The demo's server and its pages, as a person gets them. */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -14,6 +15,7 @@ import {
   type Page,
 } from '@playwright/test'
 import { freePort } from '../../scripts/port.js'
+import { resolveFlag } from '../../scripts/tree.js'
 
 export { expect } from '@playwright/test'
 
@@ -77,7 +79,7 @@ export async function startServer(): Promise<{ url: string; stop(): Promise<void
   const env: NodeJS.ProcessEnv = { ...process.env, PORT: port }
   // The demo is served as a person gets it, not as the pages of the other tests are.
   delete env['COMITY_TEST_PORT']
-  const server = spawn('node', ['scripts/run.mjs', 'demo/server.ts'], {
+  const server = spawn('node', [resolveFlag, 'demo/server.ts'], {
     cwd,
     env,
     stdio: ['ignore', 'pipe', 'inherit'],

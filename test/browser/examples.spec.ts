@@ -50,26 +50,30 @@ async function finish(...tabs: [Page, ...Page[]]): Promise<string> {
 
 const lossIn = (outcome: string) => Number(/loss ([\d.]+)/.exec(outcome)?.[1])
 
-test('search: all trials run and good settings are agreed, although the coordinator closes', async ({ open }) => {
-  const tabs = await open('Hyperparameter search')
-  await press(tabs[0], 'Start')
-  for (const name of ['Tab 1', 'Tab 2', 'Tab 3']) await allShow(tabs, '#rows', name)
-  const coordinator = await tabs[0].locator('#coordinator').innerText()
-  await tabs.splice(Number(coordinator.at(-1)) - 1, 1)[0]?.close()
-  const loss = lossIn(await finish(...tabs))
-  const rows = await rowsOf(tabs[0])
-  expect(
-    rows
-      .map(([round]) => round)
-      .sort()
-      .join(''),
-  ).toBe('111111222222333333444444')
-  const firstRound = rows.filter(([round]) => round === '1').map((row) => Number(row[3]))
-  expect(loss).toBeLessThan(Math.min(...firstRound) / 2)
-  const last = (await logOf(tabs[0])).at(-1)
-  expect(last).toContain('round 4')
-  expect(last).not.toContain(coordinator)
-})
+test(
+  'search: all trials run and good settings are agreed, although the coordinator closes',
+  onlyInAll,
+  async ({ open }) => {
+    const tabs = await open('Hyperparameter search')
+    await press(tabs[0], 'Start')
+    for (const name of ['Tab 1', 'Tab 2', 'Tab 3']) await allShow(tabs, '#rows', name)
+    const coordinator = await tabs[0].locator('#coordinator').innerText()
+    await tabs.splice(Number(coordinator.at(-1)) - 1, 1)[0]?.close()
+    const loss = lossIn(await finish(...tabs))
+    const rows = await rowsOf(tabs[0])
+    expect(
+      rows
+        .map(([round]) => round)
+        .sort()
+        .join(''),
+    ).toBe('111111222222333333444444')
+    const firstRound = rows.filter(([round]) => round === '1').map((row) => Number(row[3]))
+    expect(loss).toBeLessThan(Math.min(...firstRound) / 2)
+    const last = (await logOf(tabs[0])).at(-1)
+    expect(last).toContain('round 4')
+    expect(last).not.toContain(coordinator)
+  },
+)
 
 test('training: the loss in the chart falls, also after a worker has closed', onlyInAll, async ({ open }) => {
   const [a, b, c] = await open('Distributed training')
@@ -126,30 +130,36 @@ test('exploration: all agents follow a schedule that has only the unanimous step
   }
 })
 
-test('intersection: vehicles cross one at a time, the ambulance before the cars that waited', async ({ open }) => {
-  const [a, b, c] = await open('intersection')
-  // The page itself sends the ambulance once four cars have booked: a busy test would be too late.
-  await c.locator('#rows').evaluate((rows) => {
-    const booked = new Set<string>()
-    new MutationObserver((_, observer) => {
-      for (const name of rows.querySelectorAll('td:first-child')) booked.add(name.innerHTML)
-      if (booked.size < 4) return
-      observer.disconnect()
-      document.getElementById('ambulance')?.click()
-    }).observe(rows, { childList: true })
-  })
-  await Promise.all([a, b].map((tab) => tab.locator('#car').evaluate((car: HTMLElement) => [car.click(), car.click()])))
-  await expect(a.locator('#log li', { hasText: 'leaves' })).toHaveCount(5)
-  const moves = (await logOf(a)).filter((line) => /enters|leaves/.test(line))
-  const order = moves.filter((line) => line.endsWith('enters')).map((line) => line.replace(' enters', ''))
-  expect(moves).toEqual(order.flatMap((name) => [`${name} enters`, `${name} leaves`]))
-  expect([...order].sort()).toEqual(['Ambulance 5', 'Car 1', 'Car 2', 'Car 3', 'Car 4'])
-  // The ambulance booked last. It waits only for the cars whose slots had begun by then.
-  expect(order.at(-1)).toContain('Car')
-  const waiting = /Ambulance 5 comes(.*)Ambulance 5 enters/.exec((await logOf(a)).join())?.[1] ?? ''
-  expect([...waiting.matchAll(/enters/g)].length).toBeLessThanOrEqual(2)
-  await expect(b.locator('#rows tr')).toHaveCount(0)
-})
+test(
+  'intersection: vehicles cross one at a time, the ambulance before the cars that waited',
+  onlyInAll,
+  async ({ open }) => {
+    const [a, b, c] = await open('intersection')
+    // The page itself sends the ambulance once four cars have booked: a busy test would be too late.
+    await c.locator('#rows').evaluate((rows) => {
+      const booked = new Set<string>()
+      new MutationObserver((_, observer) => {
+        for (const name of rows.querySelectorAll('td:first-child')) booked.add(name.innerHTML)
+        if (booked.size < 4) return
+        observer.disconnect()
+        document.getElementById('ambulance')?.click()
+      }).observe(rows, { childList: true })
+    })
+    await Promise.all(
+      [a, b].map((tab) => tab.locator('#car').evaluate((car: HTMLElement) => [car.click(), car.click()])),
+    )
+    await expect(a.locator('#log li', { hasText: 'leaves' })).toHaveCount(5)
+    const moves = (await logOf(a)).filter((line) => /enters|leaves/.test(line))
+    const order = moves.filter((line) => line.endsWith('enters')).map((line) => line.replace(' enters', ''))
+    expect(moves).toEqual(order.flatMap((name) => [`${name} enters`, `${name} leaves`]))
+    expect([...order].sort()).toEqual(['Ambulance 5', 'Car 1', 'Car 2', 'Car 3', 'Car 4'])
+    // The ambulance booked last. It waits only for the cars whose slots had begun by then.
+    expect(order.at(-1)).toContain('Car')
+    const waiting = /Ambulance 5 comes(.*)Ambulance 5 enters/.exec((await logOf(a)).join())?.[1] ?? ''
+    expect([...waiting.matchAll(/enters/g)].length).toBeLessThanOrEqual(2)
+    await expect(b.locator('#rows tr')).toHaveCount(0)
+  },
+)
 
 async function bid(tab: Page, amount: number): Promise<void> {
   await tab.getByLabel('Amount').fill(String(amount))
@@ -157,10 +167,11 @@ async function bid(tab: Page, amount: number): Promise<void> {
   await allShow([tab], '#log', `bids ${amount}`)
 }
 
-test('gates: a ticket is admitted once, and the sales of all gates add up', async ({ index, page }) => {
+test('gates: a ticket is admitted once, and the sales of all gates add up', onlyInAll, async ({ index, page }) => {
   await page.goto(index)
   await page.getByRole('link', { name: 'Gates' }).click()
-  await press(page, 'Admit')
+  await page.getByRole('button', { name: 'Admit' }).dblclick()
+  await allShow([page], '#totals', 'Tickets: 1')
   await allShow([page], '#outcome', 'is admitted')
   const other = await another(page)
   await press(other, 'Admit')
@@ -169,19 +180,28 @@ test('gates: a ticket is admitted once, and the sales of all gates add up', asyn
   await allShow([page, other], '#totals', 'Tickets: 1 · Admitted twice: 0 · Drinks: 2')
 })
 
-test('auction: the highest bid pays the second, a late one is refused, and all read one log', async ({ open }) => {
-  const [a, b, c] = await open('auction')
-  await Promise.all([bid(a, 120), bid(b, 300), bid(c, 250)])
-  await press(c, 'Close the lot')
-  await allShow([a, b, c], '#outcome', 'Sold to Tab 2 for 250')
-  await bid(a, 999)
-  await b.reload()
-  await allShow([b], '#outcome', 'Sold to Tab 2 for 250')
-  await allShow([a, b, c], '#log', 'Tab 1 bids 999: refused')
-  for (const tab of [b, c]) expect(await logOf(tab)).toEqual(await logOf(a))
-})
+test(
+  'auction: the highest bid pays the second, a late one is refused, and all read one log',
+  onlyInAll,
+  async ({ open }) => {
+    const [a, b, gone] = await open('auction')
+    await Promise.all([bid(a, 120), bid(b, 300), bid(gone, 250)])
+    await allShow([a], '#rows', '250')
+    await gone.close()
+    // A new tab is another bidder.
+    const c = await another(a)
+    await bid(c, 50)
+    await press(c, 'Close the lot')
+    await allShow([a, b, c], '#outcome', 'Sold to Tab 2 for 250')
+    await bid(a, 999)
+    await b.reload()
+    await allShow([b], '#outcome', 'Sold to Tab 2 for 250')
+    await allShow([a, b, c], '#log', 'Tab 1 bids 999: refused')
+    for (const tab of [b, c]) expect(await logOf(tab)).toEqual(await logOf(a))
+  },
+)
 
-test('leader: only an accepted nominee leads, after the old leader has stopped', async ({ open }) => {
+test('leader: only an accepted nominee leads, after the old leader has stopped', onlyInAll, async ({ open }) => {
   const [a, b, c] = await open('leader by vote')
   await expect(b.locator('#rows tr')).toHaveCount(3)
   await press(b, 'Nominate this tab')
@@ -199,47 +219,48 @@ test('leader: only an accepted nominee leads, after the old leader has stopped',
   await allShow([a, b], '#outcome', 'Tab 2 leads as a caretaker')
 })
 
-test('hierarchy: all rounds pass once, although the coordinator that leads the parent room crashes', async ({
-  index,
-  browser,
-}) => {
-  test.slow()
-  // Each tab has a browser of its own, so that no other tab can take over its votes. Odd seats are team Red.
-  const [contexts, errors] = [await Promise.all([1, 2, 3, 4].map(() => browser.newContext())), [] as string[]]
-  try {
-    const tabs: Page[] = []
-    for (const [i, context] of contexts.entries()) {
-      context.on('weberror', (error) => errors.push(String(error.error())))
-      const tab = await context.newPage()
-      await tab.goto(index)
-      await tab.evaluate((seat) => sessionStorage.setItem('/hierarchy/', seat), '1235'.charAt(i))
-      await tab.goto(`${index}hierarchy/?room=crash`)
-      await tab.locator('#start').waitFor()
-      tabs.push(tab)
+test(
+  'hierarchy: all rounds pass once, although the coordinator that leads the parent room crashes',
+  onlyInAll,
+  async ({ index, browser }) => {
+    test.slow()
+    // Each tab has a browser of its own, so that no other tab can take over its votes. Odd seats are team Red.
+    const [contexts, errors] = [await Promise.all([1, 2, 3, 4].map(() => browser.newContext())), [] as string[]]
+    try {
+      const tabs: Page[] = []
+      for (const [i, context] of contexts.entries()) {
+        context.on('weberror', (error) => errors.push(String(error.error())))
+        const tab = await context.newPage()
+        await tab.goto(index)
+        await tab.evaluate((seat) => sessionStorage.setItem('/hierarchy/', seat), '1235'.charAt(i))
+        await tab.goto(`${index}hierarchy/?room=crash`)
+        await tab.locator('#start').waitFor()
+        tabs.push(tab)
+      }
+      const [coordinator, blue, ...red] = tabs as [Page, Page, Page, Page]
+      await press(blue, 'Start')
+      await expect(blue.locator('#rows tr').first()).toBeVisible()
+      await allShow([blue], '#coordinators', /Tab 1 for Red.*Tab 2 for Blue/)
+      const crashed = coordinator.waitForEvent('crash')
+      // It never answers.
+      ;(await coordinator.context().newCDPSession(coordinator)).send('Page.crash').catch(() => {})
+      await crashed
+      await allShow([blue], '#coordinators', /Tab [35] for Red/)
+      expect(await finish(blue, ...red)).toBe('12 of 12 rounds have passed')
+      await expect(blue.locator('#Red')).not.toContainText('Tab 1')
+      const rows = await rowsOf(blue)
+      expect(rows.map(([round]) => Number(round))).toEqual([12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1])
+      for (const tab of red) expect(await rowsOf(tab)).toEqual(rows)
+      // The last round has the die of each living tab, once.
+      const diceOf = async (team: string) => (await blue.locator(team).innerText()).match(/\d(?= in round 12)/g) ?? []
+      const sumOf = async (team: string) => String((await diceOf(team)).reduce((sum, die) => sum + Number(die), 0))
+      await expect.poll(async () => [await sumOf('#Red'), await sumOf('#Blue')]).toEqual(rows[0]?.slice(1, 3))
+      expect(errors).toEqual([])
+    } finally {
+      await Promise.all(contexts.map((context) => context.close()))
     }
-    const [coordinator, blue, ...red] = tabs as [Page, Page, Page, Page]
-    await press(blue, 'Start')
-    await expect(blue.locator('#rows tr').first()).toBeVisible()
-    await allShow([blue], '#coordinators', /Tab 1 for Red.*Tab 2 for Blue/)
-    const crashed = coordinator.waitForEvent('crash')
-    // It never answers.
-    ;(await coordinator.context().newCDPSession(coordinator)).send('Page.crash').catch(() => {})
-    await crashed
-    await allShow([blue], '#coordinators', /Tab [35] for Red/)
-    expect(await finish(blue, ...red)).toBe('12 of 12 rounds have passed')
-    await expect(blue.locator('#Red')).not.toContainText('Tab 1')
-    const rows = await rowsOf(blue)
-    expect(rows.map(([round]) => Number(round))).toEqual([12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1])
-    for (const tab of red) expect(await rowsOf(tab)).toEqual(rows)
-    // The last round has the die of each living tab, once.
-    const diceOf = async (team: string) => (await blue.locator(team).innerText()).match(/\d(?= in round 12)/g) ?? []
-    const sumOf = async (team: string) => String((await diceOf(team)).reduce((sum, die) => sum + Number(die), 0))
-    await expect.poll(async () => [await sumOf('#Red'), await sumOf('#Blue')]).toEqual(rows[0]?.slice(1, 3))
-    expect(errors).toEqual([])
-  } finally {
-    await Promise.all(contexts.map((context) => context.close()))
-  }
-})
+  },
+)
 
 test('what a member writes is shown as text, and is never markup or an address', async ({ index, page }) => {
   const markup = '</title></text><image href="/none" onerror="document.title = `ran`" />'
@@ -269,65 +290,7 @@ test('what a member writes is shown as text, and is never markup or an address',
   await quickly(page).toHaveURL(`${index}training/?room=next`)
 })
 
-test('search: a coordinator that slept beyond its lease takes part again', { tag: '@only-in-all' }, async ({
-  open,
-}) => {
-  const tabs = await open('Hyperparameter search')
-  await press(tabs[0], 'Start')
-  await allShow(tabs, '#rows', 'Tab')
-  const coordinator = await tabs[0].locator('#coordinator').innerText()
-  const [sleeper] = tabs.splice(Number(coordinator.at(-1)) - 1, 1) as [Page]
-  const devtools = await sleeper.context().newCDPSession(sleeper)
-  await devtools.send('Debugger.enable')
-  await devtools.send('Debugger.pause')
-  await expect(tabs[0].locator('#coordinator')).not.toHaveText(coordinator)
-  await devtools.send('Debugger.disable')
-  await finish(sleeper, ...tabs)
-  expect(await rowsOf(sleeper)).toHaveLength(24)
-})
-
-test.describe('with a fourth tab, reloads and a closed tab', { tag: '@only-in-all' }, () => {
-  for (const title of ['search', 'training', 'exploration']) {
-    test(`${title} finishes, and starts over in all tabs`, async ({ open }) => {
-      const [a, b, c] = await open(title)
-      await press(a, 'Start')
-      const d = await another(a)
-      await b.reload()
-      await a.close()
-      await Promise.all([b, c, d].map((tab) => tab.reload()))
-      expect(await finish(b, c, d)).toMatch(/Agreed|agreed|Epoch 24/)
-      await press(d, 'Start over')
-      await allShow([b, c, d], '#start', 'Start')
-      await expect(b.locator('#tabs b')).toHaveText(['Tab 2', 'Tab 3', 'Tab 4'])
-    })
-  }
-
-  test('the intersection is free again', async ({ open }) => {
-    const [a, b, c] = await open('intersection')
-    const d = await another(a)
-    for (const tab of [a, b, d]) await press(tab, 'Send a car')
-    await Promise.all([a.close(), b.reload()])
-    await allShow([b, c, d], '#log', 'Car 3 leaves')
-    await expect(c.locator('#rows tr')).toHaveCount(0)
-  })
-
-  test('a voter is asked again, and the elected tab leads again', async ({ open }) => {
-    const [a, b, c] = await open('leader by vote')
-    const d = await another(a)
-    await expect(d.locator('#rows tr')).toHaveCount(4)
-    await press(d, 'Nominate this tab')
-    await press(c, 'Yes')
-    await b.reload()
-    await press(b, 'Yes')
-    await allShow([a, b, c, d], '#outcome', 'Tab 4 leads by vote')
-    await a.close()
-    await d.reload()
-    await expect(d.getByText('Tab 4 starts to lead')).toHaveCount(2)
-    await allShow([b, c, d], '#outcome', 'Tab 4 leads by vote')
-  })
-})
-
-test('chess: a second browser takes the free seat, and sees a move', async ({ index, page, browser }) => {
+test('chess: a second browser takes the free seat, and sees a move', onlyInAll, async ({ index, page, browser }) => {
   await page.goto(index)
   await page.getByRole('link', { name: 'Chess' }).click()
   await page.getByRole('textbox', { name: 'Your name' }).fill('Ann')
@@ -391,10 +354,12 @@ test('inspection: two phones add, move and remove findings, and sign off', async
     expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(viewport.width)
   }
 
-  ann.once('dialog', (dialog) => dialog.accept())
-  await card(ann, 1).getByRole('button', { name: 'Remove' }).click()
+  const questions: string[] = []
+  ann.on('dialog', (dialog) => questions.push(dialog.message()) && dialog.accept())
+  await card(ann, 1).getByRole('button', { name: 'Remove' }).dblclick()
   await expect(ben.locator('#sign-offs')).toContainText('Changed since Ben signed it off')
   await expect.poll(() => texts(ben)).toEqual(['Loose rail on the stairs'])
+  expect(questions).toEqual(['Remove finding 1, "No fence", for all?'])
   await expect(ben.getByLabel('Site', { exact: true })).toHaveValue('Mill Road 12')
   expect(errors).toEqual([])
   await ben.close()

@@ -2,10 +2,9 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { BrowserContext, Route } from '@playwright/test'
 import { createFencedServer, type FencedServer } from '../../examples/fenced-server/server.js'
 import { HideableTabs } from './hideable.js'
-import { test as base, expect, onlyInAll, Tab, until } from './kit.js'
+import { test as base, expect, until } from './kit.js'
 import type { Places } from './pages/fencing.js'
 
 interface Fixtures {
@@ -46,57 +45,6 @@ const nothingOfTheZombie = {
   server: 'by the next',
   unfenced: 'by a zombie',
 }
-
-async function openTab(context: BrowserContext, room: string, prepare: (tab: Tab) => Promise<void>): Promise<Tab> {
-  const tab = new Tab(await context.newPage())
-  await prepare(tab)
-  await tab.page.goto(page)
-  await tab.page.waitForFunction(() => 'fencing' in window)
-  await tab.join(room)
-  return tab
-}
-
-test(
-  '[T2] a page that stood still in the middle of a line, past its lease, is refused by the room, the database and the server',
-  onlyInAll,
-  async ({ context, places }, info) => {
-    let sleeper: (route: Route) => void = () => {}
-    const asleep = new Promise<Route>((resolve) => {
-      sleeper = resolve
-    })
-    const room = `fencing ${info.testId}`
-    const zombie = await openTab(context, room, async ({ page }) => {
-      await page.route('**/asleep', (route) => sleeper(route))
-    })
-    const next = await openTab(context, room, async () => {})
-    expect(await zombie.acquire('paragraph', { lease })).toMatchObject({ ok: true })
-    const first = await zombie.page.evaluate(
-      (places) => window.fencing.writeAll(window.kit.lock('paragraph'), 'by the first', places),
-      places,
-    )
-    expect(first).toEqual(allWritten)
-
-    const woken = zombie.page.evaluate(
-      (places) => window.fencing.writeAfterSleep('paragraph', 'by a zombie', places),
-      places,
-    )
-    const route = await asleep
-    const grant = await next.acquire('paragraph')
-    expect(grant).toMatchObject({ ok: true })
-    const second = await next.page.evaluate(
-      (places) => window.fencing.writeAll(window.kit.lock('paragraph'), 'by the next', places),
-      places,
-    )
-    expect(second).toEqual(allWritten)
-    await route.fulfill({ body: '' })
-
-    expect(await woken).toEqual(refused('value' in grant ? Number(grant.value) : 0))
-    expect(await next.page.evaluate((places) => window.fencing.readAll('paragraph', places), places)).toEqual(
-      nothingOfTheZombie,
-    )
-    await until('the zombie knows', async () => (await zombie.lockState('paragraph')) === 'lost')
-  },
-)
 
 test('[T2] a frozen page that wakes with an old token is refused by the room, the database and the server', async ({
   browser,

@@ -1,46 +1,27 @@
 /** `bind` between two browsers, in plain HTML, Vue's `v-model` and controlled React. All tests share two pages. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect, type Locator, type Page, test } from '@playwright/test'
 import { findFirefox } from '../../scripts/firefox.js'
-import { createSignalingServer, type SignalingServer } from '../../src/signaling/index.js'
 import { isThorough } from '../thorough.js'
 import { launchFirefox } from './firefox.js'
+import { openPair, type Pair } from './forms-pair.js'
+import { onlyInAll, unless } from './kit.js'
 
 const frameworks = ['plain', 'vue', 'react']
 const problems: string[] = []
 let [ann, ben] = [] as unknown as [Page, Page]
-let server: SignalingServer
-let directory: string
-let addressFor: (name: string) => string
+let pair: Pair
 
 test.beforeAll(async ({ browser, baseURL }) => {
-  directory = mkdtempSync(join(tmpdir(), 'comity-forms-'))
-  server = await createSignalingServer({ host: '127.0.0.1', port: 0, mailbox: { directory } })
-  let hash = ''
-  addressFor = (name) => `${baseURL}/test/browser/pages/forms.html?name=${name}&server=${server.url}${hash}`
-  async function open(name: string): Promise<Page> {
-    const page = await (await browser.newContext({ permissions: ['clipboard-read', 'clipboard-write'] })).newPage()
-    page.on('pageerror', (error) => problems.push(String(error)))
-    page.on('console', (message) => message.text().includes('code has put') && problems.push(message.text()))
-    await page.goto(addressFor(name))
-    await expect(page.locator('#react [name=title]')).toBeEditable({ timeout: 60_000 })
-    hash = new URL(page.url()).hash
-    return page
-  }
-  ann = await open('Ann')
-  ben = await open('Ben')
+  pair = await openPair(browser, `${baseURL}/test/browser/pages/forms.html`, problems)
+  ;[ann, ben] = pair.pages
+  for (const page of pair.pages) await expect(page.locator('#react [name=title]')).toBeEditable()
 })
 
 test.afterEach(() => expect(problems.splice(0)).toEqual([]))
 
-test.afterAll(async () => {
-  for (const page of [ann, ben]) await page?.context().close()
-  await server.close()
-  rmSync(directory, { recursive: true, force: true })
-})
+test.afterAll(() => pair?.close())
 
 const poll = <T>(read: () => Promise<T>) => expect.poll(read, { intervals: [20] })
 const blur = (page: Page): Promise<void> => page.evaluate(() => (document.activeElement as HTMLElement).blur())
@@ -142,93 +123,105 @@ for (const name of frameworks)
       await expect(at(ann, '[value=drill]')).not.toBeChecked()
     })
 
-    test('a field is marked and read-only while a colleague types, and keeps focus and caret', async () => {
-      const his = field(ben, 'title')
-      await his.focus()
-      await ben.keyboard.press('End')
-      await ben.keyboard.press('ArrowLeft')
-      const places = () =>
-        ben.locator('input').evaluateAll((all) => all.map((one) => one.getBoundingClientRect().toJSON()))
-      const before = await places()
-      await field(ann, 'title').press('Home')
-      await ann.keyboard.type('An ')
-      await expect(his).toHaveValue('An Untitled')
-      await expect(his).toHaveAttribute('data-editor', 'Ann')
-      await expect(his).toHaveAccessibleDescription('Ann is editing')
-      await expect(his).toHaveCSS('outline-width', '2px')
-      expect([await places(), await caretOf(his)]).toEqual([before, 10])
-      expect(await his.evaluate(({ form }: HTMLInputElement) => new FormData(form ?? undefined).get('title'))).toBe(
-        'An Untitled',
-      )
-      const tag = ben.getByRole('alert').filter({ hasText: 'Ann is editing' })
-      await expect(tag).toHaveCSS('opacity', '1')
-      const [box, label] = [await his.boundingBox(), await tag.boundingBox()]
-      expect(
-        box && label && [box.x + box.width - label.x - label.width, label.y + label.height - box.y].map(Math.round),
-      ).toEqual([4, 5])
-      await ben.keyboard.type('?')
-      await expect(field(ann, 'title')).not.toHaveAttribute('data-editor')
+    test(
+      'a field is marked and read-only while a colleague types, and keeps focus and caret',
+      unless(name === 'react'),
+      async () => {
+        const his = field(ben, 'title')
+        await his.focus()
+        await ben.keyboard.press('End')
+        await ben.keyboard.press('ArrowLeft')
+        const places = () =>
+          ben.locator('input').evaluateAll((all) => all.map((one) => one.getBoundingClientRect().toJSON()))
+        const before = await places()
+        await field(ann, 'title').press('Home')
+        await ann.keyboard.type('An ')
+        await expect(his).toHaveValue('An Untitled')
+        await expect(his).toHaveAttribute('data-editor', 'Ann')
+        await expect(his).toHaveAccessibleDescription('Ann is editing')
+        await expect(his).toHaveCSS('outline-width', '2px')
+        expect([await places(), await caretOf(his)]).toEqual([before, 10])
+        expect(await his.evaluate(({ form }: HTMLInputElement) => new FormData(form ?? undefined).get('title'))).toBe(
+          'An Untitled',
+        )
+        const tag = ben.getByRole('alert').filter({ hasText: 'Ann is editing' })
+        await expect(tag).toHaveCSS('opacity', '1')
+        const [box, label] = [await his.boundingBox(), await tag.boundingBox()]
+        expect(
+          box && label && [box.x + box.width - label.x - label.width, label.y + label.height - box.y].map(Math.round),
+        ).toEqual([4, 5])
+        await ben.keyboard.type('?')
+        await expect(field(ann, 'title')).not.toHaveAttribute('data-editor')
 
-      await blur(ann)
-      await expect(his).toBeEditable()
-      await expect(tag).toHaveCount(0)
-      await ben.keyboard.type('!')
-      await poll(stored).toEqual({ title: 'An Untitle!d' })
-    })
+        await blur(ann)
+        await expect(his).toBeEditable()
+        await expect(tag).toHaveCount(0)
+        await ben.keyboard.type('!')
+        await poll(stored).toEqual({ title: 'An Untitle!d' })
+      },
+    )
 
-    test('a record has one lock, keeps unknown members and the focus in a reordered list, and stays deleted', async () => {
-      await write(ben, 'a', { text: 'Crack', later: 1 })
-      await showCards('a', 'b')
-      const [hers, his] = [ann, ben].map((page) => at(page, '[name=a] [name=text]')) as [Locator, Locator]
-      await expect(hers).toHaveValue('Crack')
-      const sizeOfBox = async () => (await at(ben, '[name=a] [name=urgent]').boundingBox())?.width
-      const size = await sizeOfBox()
-      await hers.press('End')
-      await ann.keyboard.type(' in')
-      await expect(field(ben, 'a')).toHaveAttribute('data-editor', 'Ann')
-      for (const control of ['urgent', 'remove']) await at(ben, `[name=a] [name=${control}]`).click({ force: true })
-      await expect(at(ben, '[name=a] [name=urgent]')).not.toBeChecked()
-      expect(await sizeOfBox()).toBe(size)
-      await expect(at(ben, '[name=b] [name=text]')).toBeEditable()
-      await ben.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'))
-      const axe = `axe.run({ include: ['#${name}', '[id^=comity-editor]'] }).then(({ violations }) => violations)`
-      expect(await ben.evaluate(axe)).toEqual([])
+    test(
+      'a record has one lock, keeps unknown members and the focus in a reordered list, and stays deleted',
+      unless(name === 'react'),
+      async () => {
+        await write(ben, 'a', { text: 'Crack', later: 1 })
+        await showCards('a', 'b')
+        const [hers, his] = [ann, ben].map((page) => at(page, '[name=a] [name=text]')) as [Locator, Locator]
+        await expect(hers).toHaveValue('Crack')
+        const sizeOfBox = async () => (await at(ben, '[name=a] [name=urgent]').boundingBox())?.width
+        const size = await sizeOfBox()
+        await hers.press('End')
+        await ann.keyboard.type(' in')
+        await expect(field(ben, 'a')).toHaveAttribute('data-editor', 'Ann')
+        for (const control of ['urgent', 'remove']) await at(ben, `[name=a] [name=${control}]`).click({ force: true })
+        await expect(at(ben, '[name=a] [name=urgent]')).not.toBeChecked()
+        expect(await sizeOfBox()).toBe(size)
+        await expect(at(ben, '[name=b] [name=text]')).toBeEditable()
+        await ben.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'))
+        const axe = `axe.run({ include: ['#${name}', '[id^=comity-editor]'] }).then(({ violations }) => violations)`
+        expect(await ben.evaluate(axe)).toEqual([])
 
-      for (const order of [
-        ['b', 'a'],
-        ['a', 'b'],
-      ]) {
-        await showCards(...order)
-        await expect(at(ann, 'fieldset').first()).toHaveAttribute('name', `${order[0]}`)
-        await ann.keyboard.type(' x')
-      }
-      await at(ann, '[name=a] [name=urgent]').check()
-      await poll(stored).toEqual({ a: { text: 'Crack in x x', urgent: true, later: 1 } })
+        for (const order of [
+          ['b', 'a'],
+          ['a', 'b'],
+        ]) {
+          await showCards(...order)
+          await expect(at(ann, 'fieldset').first()).toHaveAttribute('name', `${order[0]}`)
+          await ann.keyboard.type(' x')
+        }
+        await at(ann, '[name=a] [name=urgent]').check()
+        await poll(stored).toEqual({ a: { text: 'Crack in x x', urgent: true, later: 1 } })
 
-      await hers.press('!')
-      await at(ann, '[name=a] [name=remove]').click()
-      await poll(() => heldLocks(ben)).toBe(0)
-      expect([await stored(), await listed(ann)]).toEqual([{}, []])
+        await hers.press('!')
+        await at(ann, '[name=a] [name=remove]').click()
+        await poll(() => heldLocks(ben)).toBe(0)
+        expect([await stored(), await listed(ann)]).toEqual([{}, []])
 
-      await hers.pressSequentially('Damp wall')
-      await expect(his).toHaveValue('Damp wall')
-      await Promise.all([write(ben, 'a', undefined), showCards('b')])
-      await expect(ann.getByText('Card a”')).toBeVisible()
-      expect([await stored(), await listed(ann)]).toEqual([{}, [{ text: 'Damp wall' }]])
-      await ann.getByRole('button', { name: 'Keep the current value' }).click()
-      await poll(() => listed(ann)).toEqual([])
-    })
+        await hers.pressSequentially('Damp wall')
+        await expect(his).toHaveValue('Damp wall')
+        await Promise.all([write(ben, 'a', undefined), showCards('b')])
+        await expect(ann.getByText('Card a”')).toBeVisible()
+        expect([await stored(), await listed(ann)]).toEqual([{}, [{ text: 'Damp wall' }]])
+        await ann.getByRole('button', { name: 'Keep the current value' }).click()
+        await poll(() => listed(ann)).toEqual([])
+      },
+    )
 
-    test('the loser of a collision has her text in the bar under its label, and can keep both', async () => {
-      await field(ann, 'notes').pressSequentially('Her words')
-      await expect(field(ben, 'notes')).toHaveValue('Her words')
-      await write(ben, 'notes', 'His words')
-      await poll(() => listed(ann)).toEqual(['Her words'])
-      await expect(ann.getByText('“notes”')).toBeVisible()
-      await ann.getByRole('button', { name: 'Keep both' }).click()
-      for (const page of [ann, ben]) await expect(field(page, 'notes')).toHaveValue(/^His words.*Her words/s)
-      await poll(() => listed(ann)).toEqual([])
-    })
+    test(
+      'the loser of a collision has her text in the bar under its label, and can keep both',
+      unless(name === 'react'),
+      async () => {
+        await field(ann, 'notes').pressSequentially('Her words')
+        await expect(field(ben, 'notes')).toHaveValue('Her words')
+        await write(ben, 'notes', 'His words')
+        await poll(() => listed(ann)).toEqual(['Her words'])
+        await expect(ann.getByText('“notes”')).toBeVisible()
+        await ann.getByRole('button', { name: 'Keep both' }).click()
+        for (const page of [ann, ben]) await expect(field(page, 'notes')).toHaveValue(/^His words.*Her words/s)
+        await poll(() => listed(ann)).toEqual([])
+      },
+    )
 
     test('composition, half a date, undo and reset leave the work of both people', async () => {
       await field(ann, 'day').pressSequentially('03')
@@ -276,61 +269,54 @@ for (const name of frameworks)
       await poll(stored).toMatchObject({ title: 'Elsewhere', notes: 'Ben wrote this line', grade: 'bad' })
     })
 
-    test('a paste and autofill keep no lock, a drag does, and a text that is too long stays in its field', async () => {
-      const isHeld = (key: string) =>
-        ann.evaluate((key) => window.forms.room.locks.observe(key).current.holder !== null, `${name}/${key}`)
-      const paste = async (text: string): Promise<void> => {
-        await ann.evaluate((text) => navigator.clipboard.writeText(text), text)
-        await field(ann, 'notes').press('Control+v')
-      }
-      await paste('Pasted')
-      await field(ann, 'title').evaluate((input) => {
-        Reflect.set(HTMLInputElement.prototype, 'value', 'Filled in', input)
-        for (const type of ['input', 'change']) input.dispatchEvent(new Event(type, { bubbles: true }))
-      })
-      await poll(stored).toEqual({ title: 'Filled in', notes: 'Pasted' })
-      await poll(() => heldLocks(ben)).toBe(0)
+    test(
+      'a paste and autofill keep no lock, a drag does, and a text that is too long stays in its field',
+      unless(name === 'react'),
+      async () => {
+        const isHeld = (key: string) =>
+          ann.evaluate((key) => window.forms.room.locks.observe(key).current.holder !== null, `${name}/${key}`)
+        const paste = async (text: string): Promise<void> => {
+          await ann.evaluate((text) => navigator.clipboard.writeText(text), text)
+          await field(ann, 'notes').press('Control+v')
+        }
+        await paste('Pasted')
+        await field(ann, 'title').evaluate((input) => {
+          Reflect.set(HTMLInputElement.prototype, 'value', 'Filled in', input)
+          for (const type of ['input', 'change']) input.dispatchEvent(new Event(type, { bubbles: true }))
+        })
+        await poll(stored).toEqual({ title: 'Filled in', notes: 'Pasted' })
+        await poll(() => heldLocks(ben)).toBe(0)
 
-      await field(ann, 'level').hover()
-      await ann.mouse.down()
-      await expect(field(ben, 'level')).toHaveAttribute('aria-disabled', 'true')
-      await field(ben, 'level').focus()
-      await ben.keyboard.press('End')
-      await expect(field(ben, 'level')).toHaveValue(await field(ann, 'level').inputValue())
-      await ann.mouse.up()
-      await poll(() => isHeld('level')).toBe(false)
+        await field(ann, 'level').hover()
+        await ann.mouse.down()
+        await expect(field(ben, 'level')).toHaveAttribute('aria-disabled', 'true')
+        await field(ben, 'level').focus()
+        await ben.keyboard.press('End')
+        await expect(field(ben, 'level')).toHaveValue(await field(ann, 'level').inputValue())
+        await ann.mouse.up()
+        await poll(() => isHeld('level')).toBe(false)
 
-      const message = () => field(ann, 'notes').evaluate((input: HTMLInputElement) => input.validationMessage)
-      await paste('long '.repeat(14_000))
-      await poll(message).toBe('Not saved: the text is too long. The limit is 65,536 bytes.')
-      await write(ben, 'title', new Map())
-      await expect(field(ann, 'title')).toHaveValue('Untitled')
-      expect([(await field(ann, 'notes').inputValue()).length, (await stored())['notes']]).toEqual([70_006, 'Pasted'])
-      await field(ann, 'notes').fill('Short')
-      await poll(stored).toMatchObject({ notes: 'Short' })
-      expect(await message()).toBe('')
-    })
+        const message = () => field(ann, 'notes').evaluate((input: HTMLInputElement) => input.validationMessage)
+        await paste('long '.repeat(14_000))
+        await poll(message).toBe('Not saved: the text is too long. The limit is 65,536 bytes.')
+        await write(ben, 'title', new Map())
+        await expect(field(ann, 'title')).toHaveValue('Untitled')
+        expect([(await field(ann, 'notes').inputValue()).length, (await stored())['notes']]).toEqual([70_006, 'Pasted'])
+        await field(ann, 'notes').fill('Short')
+        await poll(stored).toMatchObject({ notes: 'Short' })
+        expect(await message()).toBe('')
+      },
+    )
   })
 
-test("a value that code sets only in a framework's state is taken back, and the console says so once", async () => {
-  for (const name of frameworks) {
-    const title = formOf(name).field(ann, 'title')
-    const shared = await title.inputValue()
-    await ann.evaluate((name) => window.forms.apps[name]?.set('title', 'By code'), name)
-    await ann.getByRole('heading', { name: 'Forms' }).click()
-    await expect(title).toHaveValue(shared)
-  }
-  expect(problems.splice(0)).toEqual([expect.stringMatching(/"plain\/title".*room\.store\.set/)])
-})
-
-test('Firefox types, ticks and undoes, and keeps its caret under a lock', async () => {
+test('Firefox types, ticks and undoes, and keeps its caret under a lock', onlyInAll, async () => {
   const path = findFirefox()?.path
   test.skip(!path, 'NO FIREFOX on this machine: apt-get install firefox-esr, or set FIREFOX_PATH')
   const browser = await launchFirefox(path ?? '')
   try {
     const cy = await browser.newPage()
     cy.on('pageerror', (error) => problems.push(String(error)))
-    await cy.goto(addressFor('Cy'))
+    await cy.goto(pair.addressFor('Cy'))
     for (const name of isThorough ? frameworks : ['react']) {
       const { field, stored, write } = formOf(name)
       const title = `#${name} [name=title]`

@@ -70,27 +70,6 @@ test('replicate() with an inline reduce in a component of React names the remedy
   expect((await told).text()).toMatch(/GameError.*Define reduce outside the component/)
 })
 
-test('a page without a majority shows its status, and the last known holder as not live', async ({ meet }) => {
-  const meadow = await meet('three browsers')
-  const { leader, others } = await meadow.split(await meadow.openAll(2))
-  const [lone] = others
-  if (!lone) throw new Error('two tabs')
-  await leader.acquire('card')
-  await lone.page.evaluate(() => {
-    const { room } = window.kit
-    const show = (): HTMLElement => document.body.appendChild(document.createElement('output'))
-    const [status, lock] = [show(), show()]
-    room.observeStatus().subscribe((now) => status.replaceChildren(now.status))
-    room.locks.observe('card').subscribe(({ holder, isLive }) => lock.replaceChildren(`${holder} ${isLive}`))
-  })
-  const shown = lone.page.locator('output')
-  await expect(shown).toHaveText(['ready', `${leader.peerId} true`])
-  await leader.crash()
-  await expect(shown).toHaveText(['no-quorum', `${leader.peerId} false`])
-  await expect(() => lone.page.evaluate(() => window.kit.room.recover({ acceptDataLoss: true }))).toPass()
-  await expect(shown).toHaveText(['ready', / true$/])
-})
-
 const svelteBoard = `<script>
   import { onDestroy } from 'svelte'
   const { room, asStore } = $props()

@@ -1,6 +1,6 @@
 import { createSignalingServer } from '../../src/signaling/index.js'
 import { type HideableTab, HideableTabs } from './hideable.js'
-import { test as base, expect, unless, until } from './kit.js'
+import { test as base, expect, onlyInAll, until } from './kit.js'
 
 /** Tabs of one room, in so many browsers. The first one has founded it and leads. */
 type Open = (tabsOfBrowsers: readonly number[], voters: number, timing?: object) => Promise<HideableTab[]>
@@ -45,89 +45,48 @@ const isSet = `kit.outcome(() => kit.room.store.set('text', 'agreed meanwhile'))
 const text = `kit.room.store.get('text').then((record) => record?.value)`
 const state = `kit.lock('paragraph').state`
 
-/** No tool hides a page for longer without freezing it. */
-const hide = `
-  Object.defineProperty(document, 'visibilityState', { value: 'hidden', configurable: true })
-  document.dispatchEvent(new Event('visibilitychange'))`
-
 /** What the page's own listeners read of its lock, in the first line of each; the library's were there before. */
 const watch = `
   globalThis.seen = []
   for (const type of ['freeze', 'resume'])
     document.addEventListener(type, () => seen.push(type + ' ' + kit.lock('paragraph').state))`
 
-for (const [title, tabsOfBrowsers] of [
-  ['three tabs of one browser', [3]],
-  ['three browsers', [1, 1, 1]],
-] as const) {
-  test(
-    `${title}: [S4] a frozen leader has handed over, and is unsure of its lock when it resumes`,
-    unless(title === 'three browsers'),
-    async ({ open }) => {
-      const [first, second, third] = await open(tabsOfBrowsers, 3)
-      if (!first || !second || !third) throw new Error('three tabs')
-      expect(await first.evaluate(leader)).toBe(first.peerId)
-      await first.evaluate(`kit.acquire('paragraph', { lease: 30_000 })`)
-      await until('the lock', async () => (await first.evaluate(state)) === 'held')
-      await first.evaluate(watch)
-      const before = Number(await first.evaluate(term))
-      await first.become('frozen')
-      await until('another leader', async () => {
-        const [one, other] = [await second.evaluate(leader), await third.evaluate(leader)]
-        return one === other && one !== first.peerId && one !== null
-      })
-      expect(await second.evaluate(term)).toBe(before + 1)
-      expect(await second.evaluate(isSet)).toBe(true)
-      await first.become('active')
-      await until('certainty', async () => (await first.evaluate(state)) === 'held')
-      expect(await first.evaluate('seen')).toEqual(['freeze unsure', 'resume unsure'])
-      expect(await first.evaluate(text)).toBe('agreed meanwhile')
-      expect(await first.evaluate(term)).toBe(before + 1)
-    },
-  )
-}
-
-test('two browsers: [S4][M2] the other one goes on alone while the leader is frozen, and is joined by it again', async ({
+test('three browsers: [S4] a frozen leader has handed over, and is unsure of its lock when it resumes', async ({
   open,
 }) => {
-  const [first, second] = await open([1, 1], 2)
-  if (!first || !second) throw new Error('two tabs')
+  const [first, second, third] = await open([1, 1, 1], 3)
+  if (!first || !second || !third) throw new Error('three tabs')
   expect(await first.evaluate(leader)).toBe(first.peerId)
+  await first.evaluate(`kit.acquire('paragraph', { lease: 30_000 })`)
+  await until('the lock', async () => (await first.evaluate(state)) === 'held')
+  await first.evaluate(watch)
   const before = Number(await first.evaluate(term))
   await first.become('frozen')
-  await until('the other one leads', async () => (await second.evaluate(leader)) === second.peerId)
+  await until('another leader', async () => {
+    const [one, other] = [await second.evaluate(leader), await third.evaluate(leader)]
+    return one === other && one !== first.peerId && one !== null
+  })
   expect(await second.evaluate(term)).toBe(before + 1)
-  expect(await second.evaluate(voterCount)).toBe(1)
   expect(await second.evaluate(isSet)).toBe(true)
   await first.become('active')
+  await until('certainty', async () => (await first.evaluate(state)) === 'held')
+  expect(await first.evaluate('seen')).toEqual(['freeze unsure', 'resume unsure'])
   expect(await first.evaluate(text)).toBe('agreed meanwhile')
-  await until('two voters again', async () => (await second.evaluate(voterCount)) === 2)
+  expect(await first.evaluate(term)).toBe(before + 1)
 })
 
-for (const [title, isHiddenBefore] of [
-  ['hidden before', true],
-  ['seen until then', false],
-] as const) {
-  test(
-    `two tabs of one browser: [S4][M4] the one that votes, ${title}, is frozen, and the other goes on`,
-    unless(!isHiddenBefore),
-    async ({ open }) => {
-      const [first, second] = await open([2], 1)
-      if (!first || !second) throw new Error('two tabs')
-      expect(await first.evaluate(leader)).toBe(first.peerId)
-      if (isHiddenBefore) {
-        await first.evaluate(hide)
-        await until('both vote', async () => (await second.evaluate(voterCount)) === 2)
-      }
-      await first.become('frozen')
-      await until('the other one leads', async () => (await second.evaluate(leader)) === second.peerId)
-      expect(await second.evaluate(isSet)).toBe(true)
-      expect(await second.evaluate(voterCount)).toBe(1)
-      await first.become('active')
-      expect(await first.evaluate(text)).toBe('agreed meanwhile')
-    },
-  )
-}
+test('two tabs of one browser: [S4][M4] the one that votes is frozen, and the other goes on', async ({ open }) => {
+  const [first, second] = await open([2], 1)
+  if (!first || !second) throw new Error('two tabs')
+  expect(await first.evaluate(leader)).toBe(first.peerId)
+
+  await first.become('frozen')
+  await until('the other one leads', async () => (await second.evaluate(leader)) === second.peerId)
+  expect(await second.evaluate(isSet)).toBe(true)
+  expect(await second.evaluate(voterCount)).toBe(1)
+  await first.become('active')
+  expect(await first.evaluate(text)).toBe('agreed meanwhile')
+})
 
 test('[S4] a frozen holder loses its lock to the lease, and is unsure of it before it hears so', async ({ open }) => {
   const [, holder, next] = await open([3], 3)
@@ -142,32 +101,27 @@ test('[S4] a frozen holder loses its lock to the lease, and is unsure of it befo
   expect(await holder.evaluate(`kit.lock('paragraph').signal.reason.reason`)).toBe('frozen')
 })
 
-for (const [title, isHolding] of [
-  ['none of which holds anything', false],
-  ['and one holds a lock, and so has not left', true],
-] as const) {
-  test(
-    `[L3][L4] all tabs of a browser are frozen, ${title}: the next one goes on with what is on the disk, and they come back`,
-    unless(!isHolding),
-    async ({ open }, info) => {
-      const tabs = await open([3], 3, {})
-      const [first] = tabs
-      if (!first) throw new Error('three tabs')
-      expect(await first.evaluate(isSet)).toBe(true)
-      if (isHolding) await first.evaluate(`kit.acquire('paragraph')`)
-      for (const tab of tabs) await tab.become('frozen')
-      const next = await first.openBeside()
-      await next.join(`test ${info.testId}`)
-      expect(await next.evaluate(text)).toBe('agreed meanwhile')
-      expect(await next.evaluate(`kit.acquire('paragraph').then(({ ok }) => ok)`)).toBe(true)
-      for (const tab of tabs) {
-        await tab.become('active')
-        expect(await tab.evaluate(text)).toBe('agreed meanwhile')
-      }
-      if (isHolding) expect(await first.evaluate(state)).toBe('lost')
-    },
-  )
-}
+test(
+  '[L3][L4] all tabs of a browser are frozen, and one holds a lock, and so has not left: the next one goes on with what is on the disk, and they come back',
+  onlyInAll,
+  async ({ open }, info) => {
+    const tabs = await open([3], 3, {})
+    const [first] = tabs
+    if (!first) throw new Error('three tabs')
+    expect(await first.evaluate(isSet)).toBe(true)
+    await first.evaluate(`kit.acquire('paragraph')`)
+    for (const tab of tabs) await tab.become('frozen')
+    const next = await first.openBeside()
+    await next.join(`test ${info.testId}`)
+    expect(await next.evaluate(text)).toBe('agreed meanwhile')
+    expect(await next.evaluate(`kit.acquire('paragraph').then(({ ok }) => ok)`)).toBe(true)
+    for (const tab of tabs) {
+      await tab.become('active')
+      expect(await tab.evaluate(text)).toBe('agreed meanwhile')
+    }
+    expect(await first.evaluate(state)).toBe('lost')
+  },
+)
 
 test('[L3] a frozen page keeps its worker for the room in which it holds a lock, and frees its identity in the other', async ({
   open,

@@ -90,15 +90,15 @@ test(
 )
 
 test(
-  'the tabs of one browser wait after Stop, until a person lets them go on',
+  'a tab that was alone at Stop waits with a later one, until a person lets both go on',
   onlyInAll,
   async ({ context, demo }) => {
-    const [ann, ben] = [await enter(await context.newPage(), demo), await enter(await context.newPage(), demo)]
-    await play([ann, ben], [1])
+    const ann = await enter(await context.newPage(), demo)
     await expect(ann.getByTestId('outlook')).toContainText('locks and moves wait')
     await setServer(ann, 'stopped')
+    const ben = await enter(await context.newPage(), ann.url())
     await expectTitle(ann, 'The game waits')
-    for (const page of [ann, ben]) await page.getByTestId('go-alone').click()
-    await play([ann, ben], [2, 3])
+    await ann.getByTestId('go-alone').click()
+    await play([ann, ben], [1, 2])
   },
 )

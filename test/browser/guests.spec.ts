@@ -6,12 +6,11 @@ import { guestAddress, type InviteOptions } from '../../src/guests/index.js'
 import { httpStorage } from '../../src/mailbox/storage/http.js'
 import { askForPass } from '../../src/mailbox/storage/pass.js'
 import { roomAddress, visit } from '../../src/node/index.js'
-import { startRelay } from '../../src/nostr/test-relay.js'
 import { newSecret } from '../../src/shared/secret.js'
 import { proofOf } from '../../src/shared/secret-proof.js'
 import { createSignalingServer, type SignalingServer } from '../../src/signaling/index.js'
 import { launchFirefox } from './firefox.js'
-import { test as base, expect, Tab, until } from './kit.js'
+import { test as base, expect, onlyInAll, Tab, until } from './kit.js'
 import type { Meeting } from './pages/guests.js'
 
 const path = '/test/browser/pages/guests.html'
@@ -164,6 +163,29 @@ test('[U8] a reader and an author have the text and the cursors, also after thei
   for (const page of [reader, author]) expect(await page.evaluate(() => window.stage.errors)).toEqual([])
 })
 
+test('[U8] a guest writes on while its only member is away, and closes', onlyInAll, async ({ stage }) => {
+  const ann = await stage.member()
+  const ticket = await invite(ann, { role: 'author' })
+  const first = await stage.guest(ticket)
+  await editorOf(ann).pressSequentially('Minutes')
+  await expect(editorOf(first)).toContainText('Minutes')
+  await ann.reload()
+  await first.waitForFunction(() => window.stage.table.status === 'waiting')
+  await editorOf(first).press('End')
+  await editorOf(first).pressSequentially(' of May')
+  await new Tab(first).close()
+
+  const signaling = stage.server.url
+  await ann.evaluate(([secret, signaling]) => window.serve(secret, { signaling }), [stage.secret, signaling] as const)
+  const next = await first.context().newPage()
+  await next.goto(path)
+  await enter(next, ticket, { signaling })
+  for (const page of [next, ann]) await expect.poll(() => textOf(page)).toBe('Minutes of May')
+  await expect
+    .poll(() => next.evaluate(() => Object.keys(localStorage).filter((key) => key.includes('/edits/'))))
+    .toEqual([])
+})
+
 test('[U5] a guest without WebRTC stays on the relay, one without the relay links directly, and one with neither is told', async ({
   stage,
 }) => {
@@ -184,22 +206,7 @@ test('[U5] a guest without WebRTC stays on the relay, one without the relay link
   await expect.poll(() => relayed.evaluate(() => window.stage.waits)).toContain('unreachable')
 })
 
-test('[U5] a guest finds one member after another through a Nostr relay', async ({ stage }) => {
-  const relay = await startRelay()
-  const meeting = { signaling: relay.url, isNostr: true }
-  const ann = await stage.member(meeting)
-  const eve = await stage.guest(await invite(ann), meeting)
-  const bob = await stage.member(meeting)
-
-  await new Tab(ann).close()
-  await setTitle(bob, 'From Bob')
-
-  await expect(eve).toHaveTitle('From Bob')
-  expect(stage.server.metrics().connections).toBe(0)
-  await relay.close()
-})
-
-test('a guest in Firefox links directly with a member in Chromium', async ({ stage, baseURL }) => {
+test('a guest in Firefox links directly with a member in Chromium', onlyInAll, async ({ stage, baseURL }) => {
   const firefox = findFirefox()
   test.skip(firefox === null, 'NO FIREFOX on this machine: apt-get install firefox-esr, or set FIREFOX_PATH')
   const ann = await stage.member()

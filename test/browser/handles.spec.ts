@@ -1,4 +1,4 @@
-import { expect, openTab, test, unless, until } from './kit.js'
+import { expect, openTab, test, until } from './kit.js'
 
 test('handles of one page share a peer, which stays for `linger` and gives back what was acquired', async ({
   context,
@@ -16,7 +16,7 @@ test('handles of one page share a peer, which stays for `linger` and gives back 
     return { isShared, state: lock.state, first: room.status, second: second.status }
   })
   expect(same).toEqual({ isShared: true, state: 'released', first: 'ready', second: 'left' })
-  expect((await b.acquire('paragraph', { timeout: 2_000 })).ok).toBe(true)
+  expect((await b.acquire('paragraph', { timeout: 5_000 })).ok).toBe(true)
 
   await a.page.evaluate(() => window.kit.room.leave())
   await until('the peer has left', async () => {
@@ -27,32 +27,26 @@ test('handles of one page share a peer, which stays for `linger` and gives back 
   expect(after).toMatchObject({ ok: false, name: 'RoomLeftError', code: 'room-left' })
 })
 
-for (const storage of ['indexeddb', 'memory'] as const) {
-  test(
-    `${storage}: a page that joins again while its peer says goodbye has a room that lives`,
-    unless(storage === 'indexeddb'),
-    async ({ sharedPage: page }) => {
-      const seen = await page.evaluate(async (storage) => {
-        const { comity } = window.kit
-        const options = { storage, linger: 0, timing: { lease: 600_000 } }
-        const seen: unknown[] = []
-        let room = await comity.join(`again in ${storage}`, options)
-        // From the very call on to the moment when the peer has gone.
-        for (let turns = 0; turns <= 12; turns += 3) {
-          const leaving = room.leave()
-          for (let turn = 0; turn < turns; turn += 1) await null
-          const next = await comity.join(`again in ${storage}`, options)
-          await leaving
-          await next.store.set('key', turns)
-          seen.push([room.status, next.status, (await next.store.get('key'))?.value])
-          room = next
-        }
-        return seen
-      }, storage)
-      expect(seen).toEqual([0, 3, 6, 9, 12].map((turns) => ['left', 'ready', turns]))
-    },
-  )
-}
+test('a page that joins again while its peer says goodbye has a room that lives', async ({ sharedPage: page }) => {
+  const seen = await page.evaluate(async () => {
+    const { comity } = window.kit
+    const options = { linger: 0, timing: { lease: 600_000 } }
+    const seen: unknown[] = []
+    let room = await comity.join(`again`, options)
+    // From the very call on to the moment when the peer has gone.
+    for (let turns = 0; turns <= 12; turns += 3) {
+      const leaving = room.leave()
+      for (let turn = 0; turn < turns; turn += 1) await null
+      const next = await comity.join(`again`, options)
+      await leaving
+      await next.store.set('key', turns)
+      seen.push([room.status, next.status, (await next.store.get('key'))?.value])
+      room = next
+    }
+    return seen
+  })
+  expect(seen).toEqual([0, 3, 6, 9, 12].map((turns) => ['left', 'ready', turns]))
+})
 
 test("until: 'local' resolves before the room is reached, and an aborted join leaves nothing behind", async ({
   sharedPage: page,

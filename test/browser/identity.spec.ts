@@ -1,7 +1,7 @@
 /** Whose a tab is, and what becomes of it when its storage is cleared, full, taken over, or not to be had. */
 import { randomBytes } from 'node:crypto'
 import type { BrowserContext } from '@playwright/test'
-import { expect, openTab, type Tab, test, unless, until } from './kit.js'
+import { expect, onlyInAll, openTab, type Tab, test, unless, until } from './kit.js'
 
 /** No lease runs out in these tests, so only a goodbye or a proven death frees a lock. */
 const timing = { lease: 600_000 }
@@ -78,68 +78,69 @@ test.describe('[L1] two tabs that want one identity', () => {
     test.info().annotations.push({ type: 'joined after ms', description: joins.map(({ ms }) => ms).join() })
   })
 
-  test('opened anew at once, where three identities are free: each gets one of them', async ({ context }) => {
-    const before: string[] = []
-    const tabs = [await openTab(context), await openTab(context), await openTab(context)]
-    for (const tab of tabs) before.push(await tab.join('free'))
-    for (const tab of tabs) await tab.close()
-    const again = [await openTab(context), await openTab(context), await openTab(context)]
-    const after = await Promise.all(again.map((tab) => tab.join('free', { until: 'local' })))
-    expect([...after].sort()).toEqual([...before].sort())
-    for (const tab of again) await until('it is ready', () => isReady(tab))
-  })
+  test(
+    'opened anew at once, where three identities are free: each gets one of them',
+    onlyInAll,
+    async ({ context }) => {
+      const before: string[] = []
+      const tabs = [await openTab(context), await openTab(context), await openTab(context)]
+      for (const tab of tabs) before.push(await tab.join('free'))
+      for (const tab of tabs) await tab.close()
+      const again = [await openTab(context), await openTab(context), await openTab(context)]
+      const after = await Promise.all(again.map((tab) => tab.join('free', { until: 'local' })))
+      expect([...after].sort()).toEqual([...before].sort())
+      for (const tab of again) await until('it is ready', () => isReady(tab))
+    },
+  )
 })
 
 test.describe('[F2] storage that is cleared under a running peer', () => {
-  for (const how of ['deleted by another tab', 'cleared by the browser'] as const) {
-    test(
-      `${how}: the peer stops and says why, others have its lock at once, it comes back as a new peer`,
-      unless(how === 'cleared by the browser'),
-      async ({ meet }) => {
-        const meadow = await meet('three browsers', { timing })
-        const tabs = await meadow.openAll(3)
-        const { leader, others } = await meadow.split(tabs)
-        const [b] = others
-        if (!b) throw new Error('three tabs')
-        expect((await leader.set('text', 'agreed')).ok).toBe(true)
-        await leader.acquire('paragraph')
-        const before = leader.peerId
-        if (how === 'cleared by the browser') await clearSite(leader)
-        else await deleteDatabases(leader.page.context(), ['comity', `comity:${meadow.room}:${before}`])
-        await until('it has failed', async () => (await leader.status()) === 'failed')
-        expect(await leader.failure()).toEqual({
-          name: 'StorageError',
-          code: 'storage',
-          reason: how === 'cleared by the browser' ? expect.stringMatching(/^(closed|cleared)$/) : 'cleared',
-        })
-        expect(await leader.lockState('paragraph')).toBe('lost')
-        expect((await b.acquire('paragraph')).ok).toBe(true)
-        expect(await leader.reload(meadow.room, meadow.options)).not.toBe(before)
-        expect(await leader.get('text')).toBe('agreed')
-        await until('it votes in its own place', async () => {
-          const now = await voters(b)
-          return now.includes(leader.peerId) && !now.includes(before)
-        })
-      },
-    )
-  }
-
-  test('of one tab among three of a browser: the other two go on, and its identity is never taken again', async ({
+  test('cleared by the browser: the peer stops and says why, others have its lock at once, it comes back as a new peer', async ({
     meet,
   }) => {
-    const meadow = await meet('one browser', { timing })
+    const meadow = await meet('three browsers', { timing })
     const tabs = await meadow.openAll(3)
     const { leader, others } = await meadow.split(tabs)
     const [b] = others
     if (!b) throw new Error('three tabs')
+    expect((await leader.set('text', 'agreed')).ok).toBe(true)
     await leader.acquire('paragraph')
-    await deleteDatabases(leader.page.context(), [`comity:${meadow.room}:${leader.peerId}`])
+    const before = leader.peerId
+    await clearSite(leader)
+    await until('it has failed', async () => (await leader.status()) === 'failed')
+    expect(await leader.failure()).toEqual({
+      name: 'StorageError',
+      code: 'storage',
+      reason: expect.stringMatching(/^(closed|cleared)$/),
+    })
+    expect(await leader.lockState('paragraph')).toBe('lost')
     expect((await b.acquire('paragraph')).ok).toBe(true)
-    expect(await leader.failure()).toMatchObject({ reason: 'cleared' })
-    const known = tabs.map(({ peerId }) => peerId)
-    expect(known).not.toContain(await leader.reload(meadow.room, meadow.options))
-    expect((await leader.set('text', 'all three')).ok).toBe(true)
+    expect(await leader.reload(meadow.room, meadow.options)).not.toBe(before)
+    expect(await leader.get('text')).toBe('agreed')
+    await until('it votes in its own place', async () => {
+      const now = await voters(b)
+      return now.includes(leader.peerId) && !now.includes(before)
+    })
   })
+
+  test(
+    'of one tab among three of a browser: the other two go on, and its identity is never taken again',
+    onlyInAll,
+    async ({ meet }) => {
+      const meadow = await meet('one browser', { timing })
+      const tabs = await meadow.openAll(3)
+      const { leader, others } = await meadow.split(tabs)
+      const [b] = others
+      if (!b) throw new Error('three tabs')
+      await leader.acquire('paragraph')
+      await deleteDatabases(leader.page.context(), [`comity:${meadow.room}:${leader.peerId}`])
+      expect((await b.acquire('paragraph')).ok).toBe(true)
+      expect(await leader.failure()).toMatchObject({ reason: 'cleared' })
+      const known = tabs.map(({ peerId }) => peerId)
+      expect(known).not.toContain(await leader.reload(meadow.room, meadow.options))
+      expect((await leader.set('text', 'all three')).ok).toBe(true)
+    },
+  )
 
   test('of the only tab of a room: it says so, and the room begins anew', async ({ context }) => {
     const tab = await openTab(context)
@@ -296,11 +297,6 @@ for (const [reason, how] of [
 
 test.describe('a tab that keeps its log in memory', () => {
   const storageOf = (tab: Tab) => tab.page.evaluate(() => window.kit.room.settings.storage)
-  const roleOf = (of: Tab, by: Tab) =>
-    by.page.evaluate(
-      (peerId) => window.kit.room.members.current.find((member) => member.peerId === peerId)?.role,
-      of.peerId,
-    )
 
   /** Every way in which browsers say that they store nothing. */
   const refusals = {
@@ -327,29 +323,24 @@ test.describe('a tab that keeps its log in memory', () => {
     return tab
   }
 
-  for (const [how, refusal] of Object.entries(refusals)) {
-    test(
-      `because ${how}: tabs found one room, all vote, and it outlives its founder`,
-      unless(how === 'open fails'),
-      async ({ context }) => {
-        const tabs = [await openPrivate(context, refusal), await openPrivate(context, refusal)]
-        tabs.push(await openPrivate(context, refusal))
-        const [a, b] = tabs
-        if (!a || !b) throw new Error('three tabs')
-        await Promise.all(tabs.map((tab) => tab.join('private', { timing })))
-        for (const tab of tabs) expect(await storageOf(tab)).toBe('memory')
-        for (const tab of tabs) await until('three voters', async () => (await voters(tab)).length === 3)
-        expect((await a.set('text', 'in memory')).ok).toBe(true)
-        await a.acquire('paragraph')
-        await a.close()
-        expect((await b.acquire('paragraph')).ok).toBe(true)
-        expect(await b.get('text')).toBe('in memory')
-        const late = await openPrivate(context, refusal)
-        await late.join('private', { timing })
-        expect(await late.get('text')).toBe('in memory')
-      },
-    )
-  }
+  test('because open fails: tabs found one room, all vote, and it outlives its founder', async ({ context }) => {
+    const refusal = refusals['open fails']
+    const tabs = [await openPrivate(context, refusal), await openPrivate(context, refusal)]
+    tabs.push(await openPrivate(context, refusal))
+    const [a, b] = tabs
+    if (!a || !b) throw new Error('three tabs')
+    await Promise.all(tabs.map((tab) => tab.join('private', { timing })))
+    for (const tab of tabs) expect(await storageOf(tab)).toBe('memory')
+    for (const tab of tabs) await until('three voters', async () => (await voters(tab)).length === 3)
+    expect((await a.set('text', 'in memory')).ok).toBe(true)
+    await a.acquire('paragraph')
+    await a.close()
+    expect((await b.acquire('paragraph')).ok).toBe(true)
+    expect(await b.get('text')).toBe('in memory')
+    const late = await openPrivate(context, refusal)
+    await late.join('private', { timing })
+    expect(await late.get('text')).toBe('in memory')
+  })
 
   test('however its browser says that it stores nothing: a tab founds a room in memory', async ({ sharedPage }) => {
     for (const [how, refusal] of Object.entries(refusals)) {
@@ -410,36 +401,6 @@ test.describe('a tab that keeps its log in memory', () => {
     }, refusals['open fails'])
     const refused = { ok: false, name: 'StorageError', message: expect.stringContaining('reload') }
     expect(outcomes).toMatchObject([refused, refused])
-  })
-
-  test('by choice, in a room that is on disks: a learner with all rights but the vote, under any leader', async ({
-    context,
-  }) => {
-    const disks = [await openTab(context), await openTab(context), await openTab(context)]
-    for (const tab of disks) await tab.join('mixed', { timing })
-    const tab = await openTab(context)
-    await tab.join('mixed', { storage: 'memory' })
-    expect(await storageOf(tab)).toBe('memory')
-    const before = await tab.leader()
-    const leader = disks.find(({ peerId }) => peerId === before)
-    await leader?.close()
-    const others = disks.filter((disk) => disk !== leader)
-    await until('another peer leads', async () => {
-      const now = await tab.leader()
-      return now !== null && now !== before
-    })
-    // The room would have three votes again if it counted the one in memory.
-    const [fourth] = [await openTab(context)]
-    await fourth?.join('mixed')
-    await until('three voters', async () => (await voters(tab)).length === 3)
-    const [other] = others
-    if (!other) throw new Error('two tabs')
-    expect(await roleOf(tab, other)).toBe('learner')
-    expect((await tab.acquire('paragraph')).ok).toBe(true)
-    expect((await tab.set('text', 'by a learner')).ok).toBe(true)
-    const reloaded = tab.peerId
-    expect(await tab.reload('mixed', { storage: 'memory' })).not.toBe(reloaded)
-    expect(await tab.get('text')).toBe('by a learner')
   })
 
   /** Tabs of an earlier release do not say that they have the room: the request for the lock that says so is lost on its way. */

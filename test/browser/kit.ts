@@ -40,7 +40,7 @@ export const meetings: readonly Meeting[] = ['one browser', 'three browsers', 't
 
 /**
  * For a test whose promise another test shows as well, in the setting in which it breaks first. Such a test runs only in
- * `npm run test:all`. Two uses: `test(title, onlyInAll, ...)`, and `test(title, unless(meeting === 'three browsers'), ...)` in a loop over settings.
+ * `npm run test:all`. Two uses: `test(title, onlyInAll, ...)`, and `test(title, unless(isHardest), ...)` in a loop over settings.
  */
 export const onlyInAll = { tag: '@only-in-all' } as const
 export const unless = (isAlwaysRun: boolean): { tag?: '@only-in-all' } => (isAlwaysRun ? {} : onlyInAll)
@@ -86,7 +86,6 @@ export class Tab {
   /** The page loads again and joins again. */
   async reload(room: string, options: PageJoinOptions = {}): Promise<string> {
     await this.page.reload()
-    await this.page.waitForFunction(() => 'kit' in window)
     return this.join(room, options)
   }
 
@@ -142,7 +141,7 @@ export class Tab {
 
 /** Resolves once the condition holds. */
 export async function until(what: string, condition: () => Promise<boolean>, timeout = 20_000): Promise<void> {
-  await expect.poll(condition, { message: what, timeout, intervals: [20] }).toBe(true)
+  await expect.poll(condition, { message: what, timeout, intervals: [20, 20, 50, 50, 100] }).toBe(true)
 }
 
 export class Meadow {
@@ -211,7 +210,6 @@ export class Meadow {
 export async function openTab(context: BrowserContext): Promise<Tab> {
   const page = await context.newPage()
   await page.goto('/test/browser/pages/room.html')
-  await page.waitForFunction(() => 'kit' in window)
   return new Tab(page)
 }
 

@@ -1,6 +1,6 @@
 /** What a page keeps of the rooms that it has left. */
 import { createSignalingServer } from '../../src/signaling/index.js'
-import { expect, test } from './kit.js'
+import { expect, onlyInAll, test } from './kit.js'
 import { PlainChromium } from './plain-chromium.js'
 
 test('a page that joins and leaves keeps nothing of the workers that it had', async ({ page }) => {
@@ -53,7 +53,7 @@ test('a collection of garbage leaves the page in the back/forward cache', async 
   }
 })
 
-test('a page keeps no room and no visit that it has used with each entry', async ({ page }) => {
+test('a page keeps no room and no visit that it has used with each entry', onlyInAll, async ({ page }) => {
   const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
   try {
     await page.goto('/test/browser/pages/storage.html')

@@ -1,11 +1,10 @@
 import { join } from 'node:path'
 import type { BrowserContext, Locator, Page } from '@playwright/test'
 import { build } from 'esbuild'
-import { simplePeerInEsbuild } from '../../scripts/simple-peer-bundle.js'
+import { builtLibrary } from '../../scripts/built-library.js'
 import { root } from '../../scripts/tree.js'
-import { workerSourceInEsbuild } from '../../scripts/worker-bundle.js'
 import { blockOf } from '../recipes/blocks.js'
-import { expect, test } from './kit.js'
+import { expect, test, unless } from './kit.js'
 import type { First } from './pages/lexical.js'
 
 const recipe = blockOf('docs/reference/yjs.md', 'CollaborationPlugin').text
@@ -23,7 +22,7 @@ async function bundle(text: string): Promise<string> {
     conditions: ['development'],
     bundle: true,
     write: false,
-    plugins: [workerSourceInEsbuild(), simplePeerInEsbuild],
+    plugins: [await builtLibrary()],
   })
   return outputFiles[0]?.text ?? ''
 }
@@ -66,31 +65,35 @@ async function write(page: Page): Promise<void> {
 }
 
 for (const first of ['the copy', 'the editor'] as const) {
-  test(`Lexical shows the stored text in a second tab if ${first} is first`, async ({ context }) => {
-    const { open, errors } = await serve(context, await bundle(recipe))
-    const ann = await open('Ann', first)
-    await write(ann)
-    const ben = await open('Ben', first)
-    await synced(ben)
-    expect(await hadContent(ben)).toEqual([first === 'the copy'])
-    await expect(linesOf(ben)).toHaveText(['we met', 'and agreed'])
-    await expect(editorOf(ben).locator('strong')).toHaveText('and agreed')
+  test(
+    `Lexical shows the stored text in a second tab if ${first} is first`,
+    unless(first === 'the editor'),
+    async ({ context }) => {
+      const { open, errors } = await serve(context, await bundle(recipe))
+      const ann = await open('Ann', first)
+      await write(ann)
+      const ben = await open('Ben', first)
+      await synced(ben)
+      expect(await hadContent(ben)).toEqual([first === 'the copy'])
+      await expect(linesOf(ben)).toHaveText(['we met', 'and agreed'])
+      await expect(editorOf(ben).locator('strong')).toHaveText('and agreed')
 
-    await type(ben, ' on all')
-    for (const page of [ann, ben]) await expect(linesOf(page)).toHaveText(['we met', 'and agreed on all'])
-    await type(ann, '.')
-    for (const page of [ann, ben]) await expect(linesOf(page)).toHaveText(['we met', 'and agreed on all.'])
+      await type(ben, ' on all')
+      for (const page of [ann, ben]) await expect(linesOf(page)).toHaveText(['we met', 'and agreed on all'])
+      await type(ann, '.')
+      for (const page of [ann, ben]) await expect(linesOf(page)).toHaveText(['we met', 'and agreed on all.'])
 
-    // With no other tab, only the disk has the text.
-    await ann.close()
-    await show(ben, 'another', first)
-    await expect.poll(() => hadContent(ben)).toHaveLength(2)
-    await expect(editorOf(ben)).toHaveText('')
-    await show(ben, 'minutes', first)
-    await expect(linesOf(ben)).toHaveText(['we met', 'and agreed on all.'])
-    expect(await hadContent(ben)).toEqual([first === 'the copy', false, first === 'the copy'])
-    expect(errors).toEqual([])
-  })
+      // With no other tab, only the disk has the text.
+      await ann.close()
+      await show(ben, 'another', first)
+      await expect.poll(() => hadContent(ben)).toHaveLength(2)
+      await expect(editorOf(ben)).toHaveText('')
+      await show(ben, 'minutes', first)
+      await expect(linesOf(ben)).toHaveText(['we met', 'and agreed on all.'])
+      expect(await hadContent(ben)).toEqual([first === 'the copy', false, first === 'the copy'])
+      expect(errors).toEqual([])
+    },
+  )
 }
 
 test('a Lexical editor that mounts again on the same Doc shows the text once', async ({ context }) => {

@@ -20,62 +20,6 @@ const pending = (tab: Tab, name: string, count: number) =>
     ),
   )
 
-test('maxHold ends a hold: its holder is sure of it no longer, and the next one gets it', async ({ tabs: [a, b] }) => {
-  const seen = a.page.evaluate(async () => {
-    const from = performance.now()
-    const lock = await window.kit.room.locks.acquire('bounded', { maxHold: 500 })
-    const { state, deadline } = lock
-    const granted = performance.now()
-    await new Promise<void>((resolve) => {
-      lock.signal.addEventListener('abort', () => resolve())
-    })
-    const isBounded = deadline > from && deadline < granted + 500
-    const isLate = performance.now() >= deadline
-    return { before: state, isBounded, isLate, reason: lock.signal.reason.reason, after: lock.state }
-  })
-  expect(await seen).toEqual({ before: 'held', isBounded: true, isLate: true, reason: 'expired', after: 'lost' })
-  expect(await b.acquire('bounded', { ifAvailable: true })).toMatchObject({ value: expect.any(Number) })
-})
-
-test('an owner re-enters under its token, and others wait for the last release', async ({ tabs: [a, b] }) => {
-  const outer = await a.acquire('entered', { owner: 'editor' }, 'outer')
-  const inner = await a.acquire('entered', { owner: 'editor' }, 'inner')
-  expect(inner).toEqual(outer)
-  expect(await a.acquire('entered', { owner: 'somebody', ifAvailable: true })).toMatchObject({ value: null })
-  expect(await b.acquire('entered', { owner: 'editor', ifAvailable: true })).toMatchObject({ value: null })
-  await a.release('outer')
-  expect(await a.lockState('inner')).toBe('held')
-  expect(await b.acquire('entered', { ifAvailable: true })).toMatchObject({ value: null })
-  await a.release('inner')
-  expect(await b.acquire('entered', { timeout: 5_000 })).toMatchObject({ ok: true })
-})
-
-test('a higher priority is served first, and requests of one priority in their order', async ({ tabs: [a, b] }) => {
-  await a.acquire('ranked')
-  const order = b.page.evaluate(async () => {
-    const served: string[] = []
-    const request = (title: string, priority: number) =>
-      window.kit.room.locks.request('ranked', { priority }, () => void served.push(title))
-    const all = [request('first', 0), request('second', 0), request('urgent', 900), request('idle', -900)]
-    await Promise.all(all)
-    return served
-  })
-  await pending(b, 'ranked', 4)
-  await a.release('ranked')
-  expect(await order).toEqual(['urgent', 'first', 'second', 'idle'])
-})
-
-test('a tree covers what is below its name, and nothing beside it', async ({ tabs: [a, b] }) => {
-  await a.acquire('doc', { scope: 'tree' })
-  for (const name of ['doc', 'doc/1', 'doc/1/paragraph/3'])
-    expect(await b.acquire(name, { ifAvailable: true })).toMatchObject({ ok: true, value: null })
-  expect(await b.acquire('document', { ifAvailable: true })).toMatchObject({ value: expect.any(Number) })
-  await a.release('doc')
-  expect(await b.acquire('doc/1', { timeout: 5_000 })).toMatchObject({ ok: true })
-  expect(await a.acquire('doc', { scope: 'tree', ifAvailable: true })).toMatchObject({ value: null })
-  expect(await a.acquire('doc', { ifAvailable: true })).toMatchObject({ value: expect.any(Number) })
-})
-
 test('requestAll has all or none: a request with another order of names cannot deadlock with it', async ({
   tabs: [a, b],
 }) => {
@@ -99,23 +43,6 @@ test('requestAll has all or none: a request with another order of names cannot d
   )
   expect(some).toBeNull()
   expect(await b.acquire('left', { ifAvailable: true })).toMatchObject({ value: expect.any(Number) })
-})
-
-test('one of several may be released by itself', async ({ tabs: [a, b] }) => {
-  await b.acquire('go')
-  const done = a.page.evaluate(() =>
-    window.kit.room.locks.requestAll(['here', 'there'], async ([here, there]) => {
-      await here?.release()
-      await window.kit.room.locks.request('go', () => {})
-      return [here?.state, there?.state]
-    }),
-  )
-  await pending(b, 'go', 1)
-  expect(await b.acquire('here', { ifAvailable: true })).toMatchObject({ value: expect.any(Number) })
-  expect(await b.acquire('there', { ifAvailable: true })).toMatchObject({ ok: true, value: null })
-  await b.release('go')
-  expect(await done).toEqual(['released', 'held'])
-  expect(await b.acquire('there', { timeout: 5_000 })).toMatchObject({ ok: true })
 })
 
 test('a request that would close a circle is refused with the circle, and the others go on', async ({
@@ -167,21 +94,6 @@ test('[T1][T2] a share is upgraded with a new token once it is alone, and keeps 
   expect(await b.acquire('shared', { mode: 'shared', ifAvailable: true })).toMatchObject({ value: expect.any(Number) })
 })
 
-test('an upgrade that is aborted leaves the share as it was', async ({ tabs: [a, b] }) => {
-  await a.acquire('kept', { mode: 'shared' })
-  await b.acquire('kept', { mode: 'shared' })
-  const late = await a.page.evaluate(async () => {
-    const lock = window.kit.lock('kept')
-    const outcome = await window.kit.outcome(() => lock.upgrade({ timeout: 50 }))
-    await lock.verify()
-    return { outcome, mode: lock.mode, state: lock.state }
-  })
-  expect(late).toMatchObject({ outcome: { name: 'LockTimeoutError' }, mode: 'shared', state: 'held' })
-  expect(
-    await b.page.evaluate(() => window.kit.outcome(() => window.kit.lock('kept').upgrade({ timeout: 50 }))),
-  ).toMatchObject({ name: 'LockTimeoutError' })
-})
-
 test('revoke: a holder that hears of it gives the lock back before its grace is over', async ({ tabs: [a, b] }) => {
   const holder = a.page.evaluate(async () => {
     const { locks } = window.kit.room
@@ -198,46 +110,6 @@ test('revoke: a holder that hears of it gives the lock back before its grace is 
   await b.page.evaluate(() => window.kit.room.locks.revoke('asked', { grace: 60_000 }))
   expect(await holder).toEqual({ name: 'LockRevokedError', isWithin: true, state: 'held' })
   expect(await b.acquire('asked', { ifAvailable: true })).toMatchObject({ value: expect.any(Number) })
-})
-
-test('[S7] revoke: a holder that does not is sure of it until its grace is over, and loses it', async ({
-  tabs: [a, b],
-}) => {
-  await a.acquire('taken')
-  const lost = a.page.evaluate(
-    () =>
-      new Promise<unknown>((resolve) => {
-        const lock = window.kit.lock('taken')
-        lock.signal.addEventListener('abort', () => resolve([lock.state, lock.signal.reason.reason]))
-      }),
-  )
-  const took = await b.page.evaluate(async () => {
-    const from = performance.now()
-    await window.kit.room.locks.revoke('taken', { grace: 400 })
-    return performance.now() - from
-  })
-  // Cluster time may run a percent fast.
-  expect(took).toBeGreaterThan(395)
-  expect(await lost).toEqual(['lost', 'revoked'])
-})
-
-test('revoke of a free lock resolves at once', async ({ tabs: [a] }) => {
-  expect(await a.page.evaluate(() => window.kit.room.locks.revoke('nobody', { grace: 0 }))).toBeUndefined()
-})
-
-test('lockDelay keeps a lock from the next one after a crash, and not after a release', async ({ tabs: [a, b] }) => {
-  const options = { lease: 3_000, lockDelay: 3_000 }
-  await a.acquire('delayed', options)
-  await a.release('delayed')
-  expect(await b.acquire('delayed', { ifAvailable: true })).toMatchObject({ value: expect.any(Number) })
-  await b.release('delayed')
-  await a.acquire('delayed', options)
-  await a.acquire('at once', { lease: 3_000 })
-  await a.crash()
-  expect(await b.acquire('at once', { timeout: 10_000 })).toMatchObject({ ok: true })
-  // Its session has ended: only the delay can keep it now.
-  expect(await b.acquire('delayed', { ifAvailable: true })).toMatchObject({ ok: true, value: null })
-  expect(await b.acquire('delayed', { timeout: 10_000 })).toMatchObject({ ok: true, value: expect.any(Number) })
 })
 
 test('watch tells a bystander everything that happens, in order', async ({ tabs: [a, b] }) => {

@@ -57,24 +57,25 @@ test('Chromium: the next person joins as another user', async ({ meet, context }
   await expect(tab.page.locator('iframe')).toHaveCount(0)
 })
 
-test('Firefox: the next person joins as another user, and a logout during a write leaves no database', async ({
-  meet,
-  baseURL,
-}) => {
-  const firefox = findFirefox()
-  test.skip(firefox === null, 'NO FIREFOX on this machine: apt-get install firefox-esr, or set FIREFOX_PATH')
-  const browser = await launchFirefox(firefox?.path ?? '')
-  try {
-    const open = () => FirefoxTab.open(browser, `${baseURL}/test/browser/pages/room.html`)
-    const tab = await open()
-    const [page] = (await browser.pages()).slice(-1)
-    const run = async (script: string): Promise<unknown> => page?.evaluate(script)
-    await logOutAndJoin(await meet('three browsers'), tab, run, open)
-    await logOutWhileWriting(tab, run)
-  } finally {
-    await browser.close()
-  }
-})
+test(
+  'Firefox: the next person joins as another user, and a logout during a write leaves no database',
+  onlyInAll,
+  async ({ meet, baseURL }) => {
+    const firefox = findFirefox()
+    test.skip(firefox === null, 'NO FIREFOX on this machine: apt-get install firefox-esr, or set FIREFOX_PATH')
+    const browser = await launchFirefox(firefox?.path ?? '')
+    try {
+      const open = () => FirefoxTab.open(browser, `${baseURL}/test/browser/pages/room.html`)
+      const tab = await open()
+      const [page] = (await browser.pages()).slice(-1)
+      const run = async (script: string): Promise<unknown> => page?.evaluate(script)
+      await logOutAndJoin(await meet('three browsers'), tab, run, open)
+      await logOutWhileWriting(tab, run)
+    } finally {
+      await browser.close()
+    }
+  },
+)
 
 test('Chromium: a logout during a write leaves no database', onlyInAll, async ({ context }) => {
   const tab = await openTab(context)

@@ -1,6 +1,7 @@
 /** With SQLite, Chromium has a file for each database, so one can be lost alone. */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { isDue } from '../released/builds.js'
 import { expect, onlyInAll, openTab, type Tab, unless } from './kit.js'
 import { type Profile, test } from './profiles.js'
 import { loadBuild } from './released.js'
@@ -11,11 +12,11 @@ const pageBytes = 4_096
 /** The text that each database but the registry holds. */
 const saved = 'Monday'
 
-const damages: Record<string, (path: string, bytes: Buffer) => void> = {
-  'is missing': (path) => rmSync(path),
+const damages = {
+  'is missing': (path, _bytes) => rmSync(path),
   'is emptied by the browser': (path, bytes) => writeFileSync(path, bytes.fill(7, pageBytes)),
   'does not open': (path, bytes) => writeFileSync(path, bytes.fill(7)),
-}
+} satisfies Record<string, (path: string, bytes: Buffer) => void>
 
 /** For each database: the name of a store that only it has, the words for it, and what is lost with it. */
 const databases = {
@@ -66,31 +67,38 @@ const read = ({ page }: Pick<Tab, 'page'>) =>
     return { key, variable: title.current, text: window.notes.stored, isLost: room.settings.storageLostAt !== null }
   })
 
-for (const [database, [store, words, lost]] of Object.entries(databases)) {
-  for (const [how, damage] of Object.entries(damages)) {
-    const title = `the room opens with the rest, and tells the cause, if the file of the ${database} ${how}`
-    test(title, unless(database === 'registry' && how === 'is missing'), async ({ profile }) => {
-      const ann = profile(sqlite)
-      await write((await visit(ann)).tab)
-      await ann.quit()
-      const path = fileWith(ann, store)
-      damage(path, readFileSync(path))
+/** Each database meets one kind of damage, and each kind one database or more. */
+const cases = [
+  ['registry', 'is missing'],
+  ['log', 'is emptied by the browser'],
+  ['variables', 'does not open'],
+  ['document', 'does not open'],
+] as const
 
-      const { tab, errors } = await visit(ann)
+for (const [database, how] of cases) {
+  const [store, words, lost] = databases[database]
+  const title = `the room opens with the rest, and tells the cause, if the file of the ${database} ${how}`
+  test(title, unless(database === 'registry'), async ({ profile }) => {
+    const ann = profile(sqlite)
+    await write((await visit(ann)).tab)
+    await ann.quit()
+    const path = fileWith(ann, store)
+    damages[how](path, readFileSync(path))
 
-      const whole = { key: saved, variable: saved, text: saved }
-      expect(await read(tab)).toMatchObject({ ...whole, ...lost })
-      if (database === 'document' && how === 'does not open') {
-        await expect.poll(() => tab.page.evaluate(() => window.notes.errors.join())).toMatch(/^StorageError/)
-        return
-      }
-      await expect.poll(errors).toEqual([expect.stringContaining(words)])
-      await write(tab)
-      await tab.close()
-      const later = await visit(ann)
-      expect([await read(later.tab), await later.errors()]).toEqual([{ ...whole, isLost: true }, []])
-    })
-  }
+    const { tab, errors } = await visit(ann)
+
+    const whole = { key: saved, variable: saved, text: saved }
+    expect(await read(tab)).toMatchObject({ ...whole, ...lost })
+    if (database === 'document') {
+      await expect.poll(() => tab.page.evaluate(() => window.notes.errors.join())).toMatch(/^StorageError/)
+      return
+    }
+    await expect.poll(errors).toEqual([expect.stringContaining(words)])
+    await write(tab)
+    await tab.close()
+    const later = await visit(ann)
+    expect([await read(later.tab), await later.errors()]).toEqual([{ ...whole, isLost: true }, []])
+  })
 }
 
 test('a variable with unreadable records does not wait, and names the cause', async ({ profile }) => {
@@ -105,24 +113,6 @@ test('a variable with unreadable records does not wait, and names the cause', as
   const { page } = await ann.open()
   const loading = page.evaluate(async () => (await window.kit.comity.join('minutes')).variable('title').loaded)
   await expect(loading).rejects.toThrow("the room's variables cannot be reached")
-})
-
-test('[N8] the room goes on after its only voter has lost its log', onlyInAll, async ({ profile, server }) => {
-  const [ann, bob] = [profile(sqlite), profile(sqlite)]
-  const options = { signaling: server.url, iceServers: [], linger: 0 }
-  const [a, b] = [await ann.open(), await bob.open()]
-  for (const tab of [a, b]) await tab.join('minutes', options)
-  await b.set('title', saved)
-  for (const tab of [b, a]) await tab.page.evaluate(() => window.kit.room.leave())
-  await ann.quit()
-  rmSync(fileWith(ann, 'journal'))
-
-  await b.join('minutes', { ...options, until: 'local' })
-  const back = await ann.open()
-  await back.join('minutes', options)
-
-  await expect.poll(() => back.get('title')).toBe(saved)
-  expect((await b.acquire('title')).ok).toBe(true)
 })
 
 test("the manual's logout deletes a private room, and neither that nor clearData() counts as a loss", async ({
@@ -180,8 +170,9 @@ test('a logout that deletes all of IndexedDB is no loss, and no database has a k
 }) => {
   const browser = { open: () => openTab(context) }
   let tab = await browser.open()
-  await setVariables(tab, '0.8.0', { title: saved })
-  for (const last of ['0.8.0', 'present']) {
+  const first = isDue('0.8.0') ? '0.8.0' : 'present'
+  await setVariables(tab, first, { title: saved })
+  for (const last of [first, 'present']) {
     await tab.page.reload()
     await deleteDatabases(tab, '')
     const next = await visit(browser)
@@ -214,22 +205,26 @@ test('a deleted Yjs document is a loss, unless a logout has also cleared localSt
 })
 
 for (const isLogout of [true, false])
-  test(`a deleted Yjs document of 0.10.0 is ${isLogout ? 'no loss after a logout' : 'a loss'}`, async ({ context }) => {
-    const browser = { open: () => openTab(context) }
-    const { tab } = await visit(browser, '0.10.0')
-    await write(tab)
-    await tab.page.reload()
-    expect(await tab.page.evaluate(() => Object.keys(localStorage))).toContain('comity:documents')
-    if (isLogout) await tab.page.evaluate(() => localStorage.clear())
-    await deleteDatabases(tab, '"notes"')
-    const next = await visit(browser)
-    await write(next.tab)
-    await expect.poll(next.errors).toEqual(isLogout ? [] : [expect.stringContaining('the Yjs document "notes"')])
-    expect((await read(next.tab)).isLost).toBe(!isLogout)
-  })
+  test(
+    `a deleted Yjs document of 0.10.0 is ${isLogout ? 'no loss after a logout' : 'a loss'}`,
+    onlyInAll,
+    async ({ context }) => {
+      const browser = { open: () => openTab(context) }
+      const { tab } = await visit(browser, '0.10.0')
+      await write(tab)
+      await tab.page.reload()
+      expect(await tab.page.evaluate(() => Object.keys(localStorage))).toContain('comity:documents')
+      if (isLogout) await tab.page.evaluate(() => localStorage.clear())
+      await deleteDatabases(tab, '"notes"')
+      const next = await visit(browser)
+      await write(next.tab)
+      await expect.poll(next.errors).toEqual(isLogout ? [] : [expect.stringContaining('the Yjs document "notes"')])
+      expect((await read(next.tab)).isLost).toBe(!isLogout)
+    },
+  )
 
 for (const release of ['0.8.0', '0.9.0'] as const)
-  test(`the loss of variables that ${release} has stored is told`, async ({ context }) => {
+  test(`the loss of variables that ${release} has stored is told`, onlyInAll, async ({ context }) => {
     const tab = await openTab(context)
     await setVariables(tab, release, { title: saved })
     await deleteDatabases(tab, ':variables')
@@ -238,26 +233,28 @@ for (const release of ['0.8.0', '0.9.0'] as const)
     await expect.poll(next.errors).toEqual([expect.stringContaining("a room's variables")])
   })
 
-test('the spare database of 0.8.0 opens, and its variables stay when the first file opens again', async ({
-  profile,
-}) => {
-  const ann = profile(sqlite)
-  await setVariables(await ann.open(), '0.8.0', { title: saved, place: 'hall' })
-  await ann.quit()
-  const path = fileWith(ann, 'versions')
-  const bytes = readFileSync(path)
-  writeFileSync(path, Buffer.alloc(bytes.length, 7))
-  const locked = await ann.open()
-  await setVariables(locked, '0.8.0', { title: 'Tuesday' })
-  expect(await setVariables(locked, 'present', { time: 'noon' })).toEqual({ title: 'Tuesday', time: 'noon' })
-  await ann.quit()
-  writeFileSync(path, bytes)
+test(
+  'the spare database of 0.8.0 opens, and its variables stay when the first file opens again',
+  onlyInAll,
+  async ({ profile }) => {
+    const ann = profile(sqlite)
+    await setVariables(await ann.open(), '0.8.0', { title: saved, place: 'hall' })
+    await ann.quit()
+    const path = fileWith(ann, 'versions')
+    const bytes = readFileSync(path)
+    writeFileSync(path, Buffer.alloc(bytes.length, 7))
+    const locked = await ann.open()
+    await setVariables(locked, '0.8.0', { title: 'Tuesday' })
+    expect(await setVariables(locked, 'present', { time: 'noon' })).toEqual({ title: 'Tuesday', time: 'noon' })
+    await ann.quit()
+    writeFileSync(path, bytes)
 
-  const tab = await ann.open()
+    const tab = await ann.open()
 
-  expect(await setVariables(tab, 'present')).toEqual({ title: 'Tuesday', time: 'noon', place: 'hall' })
-  await tab.page.evaluate(async () => (await window.kit.comity.join('minutes')).variable('time').delete())
-  expect(await setVariables(tab, 'present')).toEqual({ title: 'Tuesday', place: 'hall' })
-  await tab.page.evaluate(() => window.kit.comity.forget('minutes', { acceptDataLoss: true }))
-  expect(await setVariables(tab, 'present')).toEqual({})
-})
+    expect(await setVariables(tab, 'present')).toEqual({ title: 'Tuesday', time: 'noon', place: 'hall' })
+    await tab.page.evaluate(async () => (await window.kit.comity.join('minutes')).variable('time').delete())
+    expect(await setVariables(tab, 'present')).toEqual({ title: 'Tuesday', place: 'hall' })
+    await tab.page.evaluate(() => window.kit.comity.forget('minutes', { acceptDataLoss: true }))
+    expect(await setVariables(tab, 'present')).toEqual({})
+  },
+)

@@ -111,21 +111,23 @@ async function resourcesOf(page: Page) {
   })
 }
 
-test('20 rooms have one worker and, when idle, one timer in it; the worker ends with the last room', async ({
-  context,
-}) => {
-  const page = await openPage(context)
-  const names = Array.from({ length: 20 }, (_, i) => `document ${i}`)
-  await join(page, names)
-  const worker = workerOf(page)
-  await Promise.all(names.map((name) => hold(page, name)))
-  await page.evaluate(() => Promise.all(Object.values(window.locks).map((lock) => lock.release())))
-  await until('one timer', () => worker.evaluate(() => self.opened.timers.size === 1), 40_000)
-  for (const name of names.slice(1)) await leave(page, name)
-  expect(workerOf(page)).toBe(worker)
-  await Promise.all([worker.waitForEvent('close'), leave(page, 'document 0')])
-  await expect.poll(() => page.evaluate(() => navigator.locks.query())).toEqual({ held: [], pending: [] })
-})
+test(
+  '20 rooms have one worker and, when idle, one timer in it; the worker ends with the last room',
+  onlyInAll,
+  async ({ context }) => {
+    const page = await openPage(context)
+    const names = Array.from({ length: 20 }, (_, i) => `document ${i}`)
+    await join(page, names)
+    const worker = workerOf(page)
+    await Promise.all(names.map((name) => hold(page, name)))
+    await page.evaluate(() => Promise.all(Object.values(window.locks).map((lock) => lock.release())))
+    await until('one timer', () => worker.evaluate(() => self.opened.timers.size === 1), 40_000)
+    for (const name of names.slice(1)) await leave(page, name)
+    expect(workerOf(page)).toBe(worker)
+    await Promise.all([worker.waitForEvent('close'), leave(page, 'document 0')])
+    await expect.poll(() => page.evaluate(() => navigator.locks.query())).toEqual({ held: [], pending: [] })
+  },
+)
 
 test('a room that is left, given up while it starts, failed or forgotten leaves nothing, and its neighbour keeps its lock', async ({
   context,

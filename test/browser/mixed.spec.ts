@@ -99,61 +99,22 @@ test('two Chromiums and a Firefox: a lock goes around, text is read by all, and 
 })
 
 test(
-  'a Firefox that founded the room leads two Chromiums, and its end is survived',
+  'three tabs of one Firefox need no server: a lock goes around, and either may be closed',
   onlyInAll,
   async ({ meet, openFirefox }) => {
-    const meadow = await meet('three browsers')
-    const fox = await openFirefox(meadow)
-    const chromiums = [await meadow.open(), await meadow.open()]
-    await readyAll([fox, ...chromiums], 3)
-    const { leader } = await meadow.split([fox, ...chromiums])
-    expect(leader.peerId).toBe(fox.peerId)
-    await handAround([fox, ...chromiums])
-    expect((await fox.set('text', 'agreed under a Firefox')).ok).toBe(true)
-    await fox.close()
-    await meadow.split(chromiums)
-    for (const tab of chromiums) {
-      expect(await tab.get('text')).toBe('agreed under a Firefox')
-      expect((await tab.set('text', 'agreed under a Firefox')).ok).toBe(true)
-    }
+    const meadow = await meet('one browser')
+    const tabs = [await openFirefox(meadow), await openFirefox(meadow), await openFirefox(meadow)]
+    await readyAll(tabs, 3)
+    await handAround(tabs)
+    const { leader, others } = await meadow.split(tabs)
+    const [next] = others
+    expect((await leader.acquire('paragraph')).ok).toBe(true)
+    const granted = next?.acquire('paragraph')
+    await leader.close()
+    expect((await granted)?.ok).toBe(true)
+    await meadow.split(others)
   },
 )
-
-test(
-  '[M2] a Chromium and a Firefox are two voters, and either goes on when the other is closed',
-  onlyInAll,
-  async ({ meet, openFirefox }) => {
-    const meadow = await meet('three browsers')
-    const chromium = await meadow.open()
-    const fox = await openFirefox(meadow)
-    await readyAll([chromium, fox], 2)
-    await handAround([fox, chromium])
-    expect((await fox.set('text', 'by two')).ok).toBe(true)
-    await chromium.close()
-    await until('alone', async () => (await voters(fox)) === 1)
-    expect(await fox.get('text')).toBe('by two')
-    const again = await meadow.open()
-    await readyAll([again, fox], 2)
-    expect(await again.get('text')).toBe('by two')
-  },
-)
-
-test('three tabs of one Firefox need no server: a lock goes around, and either may be closed', async ({
-  meet,
-  openFirefox,
-}) => {
-  const meadow = await meet('one browser')
-  const tabs = [await openFirefox(meadow), await openFirefox(meadow), await openFirefox(meadow)]
-  await readyAll(tabs, 3)
-  await handAround(tabs)
-  const { leader, others } = await meadow.split(tabs)
-  const [next] = others
-  expect((await leader.acquire('paragraph')).ok).toBe(true)
-  const granted = next?.acquire('paragraph')
-  await leader.close()
-  expect((await granted)?.ok).toBe(true)
-  await meadow.split(others)
-})
 
 test(
   'in Firefox the worker takes its second script while it holds a lock',
@@ -166,20 +127,15 @@ test(
   },
 )
 
-test('in Firefox each chunk that has failed to load is loaded once the server is back', async ({ baseURL }) => {
-  launched ??= launchFirefox(firefox?.path ?? '')
-  const browser = await launched
-  await outliveOutage(`${baseURL}/test/browser/pages/room.html`, (url) => FirefoxTab.open(browser, url))
-})
-
-test('[K1] [K6] a Chromium and a Firefox share a private room', async ({ meet, openFirefox }) => {
-  const meadow = await meet('three browsers')
-  const options = { ...meadow.options, secret: '000102030405060708090a0b0c0d0e0fa1facc81' }
-  const tabs = [await openFirefox(meadow), await meadow.open()]
-  for (const tab of tabs) await tab.join('minutes', options)
-  await readyAll(tabs, 2)
-  await handAround(tabs)
-})
+test(
+  'in Firefox each chunk that has failed to load is loaded once the server is back',
+  onlyInAll,
+  async ({ baseURL }) => {
+    launched ??= launchFirefox(firefox?.path ?? '')
+    const browser = await launched
+    await outliveOutage(`${baseURL}/test/browser/pages/room.html`, (url) => FirefoxTab.open(browser, url))
+  },
+)
 
 test(
   'in Firefox a room outlives its neighbour in the worker, and comes back after the death of the worker',

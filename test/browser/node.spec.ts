@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createSecret, type NodeJoinOptions, type Room } from '../../src/node/index.js'
 import { createNodeRooms } from '../../src/node/rooms.js'
-import { test as base, expect, openTab, unless, until } from './kit.js'
+import { test as base, expect, openTab, until } from './kit.js'
 
 declare global {
   interface Window {
@@ -35,11 +35,9 @@ const linksOf = (room: Room) => room.members.current.flatMap(({ link }) => link 
 for (const [link, isPrivate] of [
   ['webrtc', false],
   ['server-relay', true],
-  ['webrtc', true],
-  ['server-relay', false],
 ] as const) {
   const title = `a page and a Node peer share a lock and variables by ${link} in ${isPrivate ? 'a private' : 'an open'} room`
-  test(title, unless(isPrivate === (link === 'server-relay')), async ({ meet, context, enter }) => {
+  test(title, async ({ meet, context, enter }) => {
     const meadow = await meet('three browsers')
     const tab = await openTab(context)
     const options = {

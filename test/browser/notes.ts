@@ -1,4 +1,4 @@
-/** People use examples/notes through its page. `notes.spec.ts` runs this from the sources, and `test/tools` from the tarball. */
+/** People use examples/notes through its page. `test/tools` runs this with the tarball. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import process from 'node:process'
@@ -92,7 +92,7 @@ export async function writeTogether({ ann, ben }: People, url: string): Promise<
   for (const page of [ben, ann]) await shows(page, '1 of 2 ready')
   await shoot(ben, 'phone-ready')
   await ben.getByRole('button', { name: 'Ready', exact: true }).dblclick({ delay: 100 })
-  for (const page of [ann, ben]) await shows(page, 'All are ready')
+  for (const page of [ann, ben]) await shows(page, 'Ready: Ann, Ben')
   await expect(ann.locator('[data-comity-inspector]').getByRole('button').first()).toContainText('Ready, 2 members')
   return link
 }

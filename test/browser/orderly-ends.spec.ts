@@ -1,7 +1,6 @@
 /** A page that ends in order has not crashed, although no other page hears its goodbye (S11). */
-import { expect, onlyInAll, openTab, type Tab, test } from './kit.js'
+import { expect, openTab, type Tab, test } from './kit.js'
 import { PlainChromium } from './plain-chromium.js'
-import { loadBuild } from './released.js'
 
 /** Takes the task, and resolves with the number of this try. */
 const take = ({ page }: Tab) => page.evaluate(async () => (await window.kit.room.queue('jobs/').take()).tries)
@@ -106,16 +105,4 @@ test('[S11] the back/forward cache is no failed try, nor is a frozen page that i
   } finally {
     await browser.close()
   }
-})
-
-test('[S11] a leader of 0.15.0 goes on with a follower that reloads with a task', onlyInAll, async ({ meet }) => {
-  const meadow = await meet('three browsers')
-  const old = await meadow.open((tab) => loadBuild(tab, '0.15.0'))
-  const [, tab] = (await meadow.openAll(2)) as [Tab, Tab]
-  await old.set('jobs/1', 'work')
-  expect(await take(tab)).toBe(1)
-  await tab.reload(meadow.room, meadow.options)
-  expect(await take(tab)).toBe(1)
-  expect(await old.set('after', 'the reload')).toMatchObject({ ok: true })
-  await expect.poll(() => notesOf(tab)).toEqual([])
 })

@@ -6,7 +6,6 @@ import { newSecret } from '../../src/shared/secret.js'
 import { FirefoxTab, launchFirefox } from './firefox.js'
 import { test as base, expect, onlyInAll, openTab, type PageJoinOptions, until } from './kit.js'
 import { KitTab } from './kit-tab.js'
-import { loadBuild } from './released.js'
 
 class ChromiumTab extends KitTab {
   readonly page: Page
@@ -105,32 +104,24 @@ async function takeTurns(tabs: readonly KitTab[]): Promise<void> {
   }
 }
 
-test('Chromium and Firefox pair, and further devices pair with either and meet all', async ({ chromium, fox }) => {
-  const secret = await newSecret('hall')
-  const [ann, bob, cat, dan] = [await chromium(), await fox(), await chromium(), await chromium()]
-  await join(ann, { secret })
-  for (const tab of [bob, cat]) await join(tab, { secret, create: false })
-  await pair(ann, bob)
-  await takeTurns([ann, bob])
-  await pair(bob, cat)
-  // The newcomer may also invite, and may join after it has paired.
-  await pair(dan, ann)
-  await join(dan, { secret })
-  await allLinked([ann, bob, cat, dan])
-  await takeTurns([ann, bob, cat, dan])
-})
-
-test('a page of 0.4.0 is told to update when a new page invites it', onlyInAll, async ({ chromium, context }) => {
-  const [ann, tab] = [await chromium(), await openTab(context)]
-  await loadBuild(tab, '0.4.0')
-  const old = await load(new ChromiumTab(tab.page))
-  const refused = await old.evaluate((code) => window.kit.outcome(() => window.pairing.answer(code)), await invite(ann))
-  expect(refused).toMatchObject({ ...refusal('version'), message: expect.stringContaining('update the app') })
-})
-
-test('Firefox waits for another Firefox for longer than its own 5 s', onlyInAll, async ({ fox }) => {
-  await pair(await fox(), await fox(), 15_000)
-})
+test(
+  'Chromium and Firefox pair, and further devices pair with either and meet all',
+  onlyInAll,
+  async ({ chromium, fox }) => {
+    const secret = await newSecret('hall')
+    const [ann, bob, cat, dan] = [await chromium(), await fox(), await chromium(), await chromium()]
+    await join(ann, { secret })
+    for (const tab of [bob, cat]) await join(tab, { secret, create: false })
+    await pair(ann, bob)
+    await takeTurns([ann, bob])
+    await pair(bob, cat)
+    // The newcomer may also invite, and may join after it has paired.
+    await pair(dan, ann)
+    await join(dan, { secret })
+    await allLinked([ann, bob, cat, dan])
+    await takeTurns([ann, bob, cat, dan])
+  },
+)
 
 test.describe('a Firefox that resolves no `.local` name', () => {
   test.use({ hasMdns: false })
@@ -189,7 +180,7 @@ test('onChange counts the paired devices on both sides', async ({ chromium }) =>
   await counts(bob).toEqual([1, 0])
 })
 
-test('a second tab, which has paired with no device, takes part', async ({ chromium }) => {
+test('a second tab, which has paired with no device, takes part', onlyInAll, async ({ chromium }) => {
   const [ann, bob] = [await chromium(), await chromium()]
   await join(ann)
   await join(bob, { create: false })

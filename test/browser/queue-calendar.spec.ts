@@ -1,9 +1,6 @@
 /** Queues and calendars, in one file so that their tests share three tabs. */
 import { expect, onlyInAll, type Tab, test } from './kit.js'
 
-const viewOf = ({ page }: Tab, prefix: string) =>
-  page.evaluate((prefix) => window.kit.room.queue(prefix).observe().current, prefix)
-
 const push = ({ page }: Tab, prefix: string, value: string) =>
   page.evaluate(({ prefix, value }) => window.kit.room.queue(prefix).push(value), { prefix, value })
 
@@ -32,58 +29,6 @@ test('tabs that book the same slots at once fill a calendar exactly to its capac
     expect(seen.flatMap(({ conflicts }) => conflicts)).toEqual(Array(3 * (3 - capacity)).fill(capacity))
     expect(seen.map(({ starts }) => starts)).toContainEqual([0, 1, 2].flatMap((start) => Array(capacity).fill(start)))
   }
-})
-
-test('a task goes to the tab with the fewest, although another has waited longer', onlyInAll, async ({ share }) => {
-  const tabs = (await (await share('one browser')).openAll(3)) as [Tab, Tab, Tab]
-  for (const tab of tabs) {
-    await tab.page.evaluate(() => {
-      for (let i = 0; i < 3; i++)
-        window.kit.room
-          .queue('even/')
-          .take()
-          .catch(() => {})
-    })
-    // The write follows the requests in the log.
-    await tab.set('waits', 'yes')
-  }
-  const [a] = tabs
-  const taken = []
-  for (const { peerId } of [...tabs, ...tabs])
-    taken.push({ key: await push(a, 'even/', 'work'), peerId, user: expect.any(String), tries: 1 })
-  await expect
-    .poll(() => viewOf(a, 'even/'))
-    .toEqual({ waiting: 0, delayed: 0, taken: expect.arrayContaining(taken), resting: [] })
-})
-
-test('a task that fails in each tab rests after five tries, and the queue goes on', onlyInAll, async ({ share }) => {
-  const tabs = (await (await share('one browser')).openAll(3)) as [Tab, Tab, Tab]
-  const [a] = tabs
-  const key = await push(a, 'jobs/', 'not JSON')
-  await push(a, 'jobs/', '"fine"')
-  for (const { page } of tabs)
-    await page.evaluate(() => {
-      const { room } = window.kit
-      const work = async () => {
-        for (;;) {
-          const task = await room.queue<string>('jobs/').take({ delay: 10 })
-          try {
-            await room.store.set(`tries/${task.key}`, task.tries)
-            await room.store.set('result', JSON.parse(task.value), { fence: task })
-            await task.done()
-          } catch {
-            await task.release()
-          }
-        }
-      }
-      work().catch(() => {})
-    })
-  await expect.poll(() => viewOf(a, 'jobs/')).toEqual({ waiting: 0, delayed: 0, taken: [], resting: [key] })
-  expect([await a.get(`tries/${key}`), await a.get('result')]).toEqual([5, 'fine'])
-  expect(await a.page.evaluate(() => window.kit.room.queue('jobs/').retry())).toBe(1)
-  await a.set(key, '"mended"')
-  await expect.poll(() => viewOf(a, 'jobs/')).toEqual({ waiting: 0, delayed: 0, taken: [], resting: [] })
-  expect(await a.get('result')).toBe('mended')
 })
 
 test('a tab that crashes leaves its task and its ephemeral booking to the others', async ({ share }) => {

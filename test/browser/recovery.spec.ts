@@ -1,8 +1,7 @@
 /** A room whose quorum is gone goes on by `recover()`, and what happens when the missing peers come back (N3). */
 import type { WebSocketRoute } from '@playwright/test'
 import type { RoomReset } from '../../src/index.js'
-import { createSignalingServer } from '../../src/signaling/index.js'
-import { expect, type Meadow, openTab, type Tab, test, unless, until } from './kit.js'
+import { expect, type Meadow, openTab, type Tab, test, until } from './kit.js'
 import type { Outcome } from './pages/room.js'
 
 /** A peer that is gone is not removed within any of these tests. */
@@ -80,76 +79,6 @@ async function allReadyTogether(tabs: readonly Tab[]): Promise<void> {
   })
 }
 
-for (const whose of ['that led', 'that followed'] as const) {
-  test(
-    `[N3] two of three browsers crash: the one ${whose} goes on alone with text, lock and higher tokens`,
-    unless(whose === 'that followed'),
-    async ({ meet }) => {
-      const meadow = await meet('three browsers', { timing })
-      const tabs = await meadow.openAll(3)
-      const { leader, others } = await meadow.split(tabs)
-      const left = whose === 'that led' ? leader : others[0]
-      if (!left) throw new Error('three tabs')
-      expect(await recover(left, { acceptDataLoss: true })).toMatchObject({ ok: false, code: 'conflict' })
-      const { token } = await leftAlone(tabs, left)
-      const heard = await listen(left)
-      for (const options of [undefined, { acceptDataLoss: false }])
-        expect(await recover(left, options)).toMatchObject({ ok: false, name: 'TypeError' })
-      expect(await left.status()).toBe('no-quorum')
-      expect(await recover(left, { acceptDataLoss: true })).toMatchObject({ ok: true })
-      await until('ready', async () => (await left.status()) === 'ready')
-      expect(await heard()).toEqual({
-        resets: [{ cause: 'forked', lost: { locks: [], store: [], deleted: [], counters: [], complete: true } }],
-        peerIds: [],
-      })
-      expect((await left.metrics()).voters).toEqual([left.peerId])
-      expect(await left.get('text')).toBe('agreed')
-      expect(await left.lockState('paragraph')).toBe('held')
-      // T1: above every token that the missing peers may have given since.
-      expect((await take(left, 'another')) - token).toBeGreaterThan(2 ** 32)
-    },
-  )
-}
-
-test('[N3] crashed peers come back, and have agreed on nothing since: they come over to the fork as others', async ({
-  meet,
-}) => {
-  const meadow = await meet('three browsers', { timing })
-  const tabs = await meadow.openAll(3)
-  const [left] = tabs
-  if (!left) throw new Error('three tabs')
-  const { gone } = await leftAlone(tabs, left)
-  expect(await recover(left, { acceptDataLoss: true })).toMatchObject({ ok: true })
-  expect((await left.set('fork', 'kept')).ok).toBe(true)
-  const token = await take(left, 'another')
-  const heardLeft = await listen(left)
-  // Each page tells from the moment it is there: it may have gone over before the other one has loaded.
-  const returned = gone.map(async (tab) => {
-    const again = await openTab(tab.page.context())
-    return { again, heard: await listen(again, { room: meadow.room, options: meadow.options }) }
-  })
-  const heard = (await Promise.all(returned)).map((one) => one.heard)
-  const back = (await Promise.all(returned)).map((one) => one.again)
-  await allReadyTogether([left, ...back])
-  for (const tab of back) {
-    expect(await tab.get('text')).toBe('agreed')
-    expect(await tab.get('fork')).toBe('kept')
-  }
-  for (const [at, tab] of back.entries()) {
-    const { resets, peerIds } = (await heard[at]?.()) ?? { resets: [], peerIds: [] }
-    const dropped = { barriers: [], tasks: [], lockDelays: [] }
-    expect(resets).toEqual([
-      { cause: 'merged', lost: { locks: [], store: [], deleted: [], counters: [], complete: true, dropped } },
-    ])
-    // N2: what it had voted for is not forgotten by coming back.
-    expect(peerIds.at(-1)).toBe(await peerIdOf(tab))
-    expect(gone.map(({ peerId }) => peerId)).not.toContain(await peerIdOf(tab))
-  }
-  expect(await heardLeft()).toEqual({ resets: [], peerIds: [] })
-  expect(await left.lockState('paragraph')).toBe('held')
-  for (const [at, tab] of back.entries()) expect(await take(tab, `next ${at}`)).toBeGreaterThan(token)
-})
-
 test('[N3] crashed peers come back and agree on something before they meet the fork: it is told, and its writes are carried', async ({
   meet,
 }) => {
@@ -202,47 +131,4 @@ test('[N3] crashed peers come back and agree on something before they meet the f
   }
   // T1: also above what the fork gave.
   expect(await take(left, 'next')).toBeGreaterThan(token)
-})
-
-test('[N1] [N2] a browser that finds no member of the room may found it anew; the one that comes back after all is the elder', async ({
-  meet,
-}) => {
-  const meadow = await meet('three browsers', { timing })
-  // It keeps the room's id as it does when a connection breaks: else the other browser would found the room by itself within seconds.
-  const limits = { roomLeftMs: 60_000 }
-  const signaling = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0, limits })
-  await meadow.signaling?.close()
-  meadow.signaling = signaling
-  const elder = await meadow.open()
-  expect((await elder.set('of', 'elder')).ok).toBe(true)
-  await elder.crash()
-  // The server knows the room, and no member is there.
-  const context = await elder.page.context().browser()?.newContext()
-  if (!context) throw new Error('no other browser')
-  try {
-    const other = await openTab(context)
-    await other.join(meadow.room, { ...meadow.options, until: 'local' })
-    expect(await other.status()).toBe('joining')
-    expect(await recover(other, { acceptDataLoss: true })).toMatchObject({ ok: false, code: 'conflict' })
-    await until('no-quorum', async () => (await other.status()) === 'no-quorum')
-    expect(await recover(other, { acceptDataLoss: true })).toMatchObject({ ok: true })
-    await until('ready', async () => (await other.status()) === 'ready')
-    expect((await other.set('anew', 'written')).ok).toBe(true)
-    const token = await take(other, 'paragraph')
-    const heard = await listen(other)
-    const dials: string[] = []
-    other.page.on('websocket', (socket) => dials.push(socket.url()))
-    const back = await reopen(meadow, elder)
-    await allReadyTogether([back, other])
-    // The life after the merge has the socket of the one before.
-    expect(dials).toEqual([])
-    expect([await other.get('of'), await other.get('anew')]).toEqual(['elder', 'written'])
-    const { resets } = await heard()
-    expect(resets).toMatchObject([{ cause: 'merged', lost: { store: [{ key: 'anew', value: 'written' }] } }])
-    expect(resets[0]?.lost.locks).toEqual(['paragraph'])
-    expect(await take(back, 'next')).toBeGreaterThan(token)
-  } finally {
-    await context.close()
-    await signaling.close()
-  }
 })

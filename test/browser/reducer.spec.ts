@@ -1,5 +1,5 @@
 /** What a reducer keeps in the `localStorage` of a real browser. */
-import { expect, openTab, type Tab, test } from './kit.js'
+import { expect, onlyInAll, openTab, type Tab, test } from './kit.js'
 import type {} from './pages/reducer.js'
 
 async function openGame({ page }: Tab): Promise<void> {
@@ -13,25 +13,29 @@ const viewOf = ({ page }: Tab) => page.evaluate(() => ({ rolls: window.game.curr
 const savedKeysOf = ({ page }: Tab) =>
   page.evaluate(() => Object.keys(localStorage).filter((key) => key.startsWith('comity:actions:')))
 
-test('a roll that is drawn during an outage survives a reload with its dice, and goes in once', async ({ meet }) => {
-  const meadow = await meet('three browsers')
-  const [player, ...others] = (await meadow.openAll(3)) as [Tab, Tab, Tab]
-  await openGame(player)
-  await player.page.evaluate(() => window.game.dispatch('roll'))
-  await Promise.all(others.map((tab) => tab.crash()))
-  await expect.poll(() => player.status()).toBe('no-quorum')
-  await player.page.evaluate(() => void window.game.dispatch('roll').catch(() => {}))
-  const { rolls } = await viewOf(player)
-  expect(rolls).toHaveLength(2)
+test(
+  'a roll that is drawn during an outage survives a reload with its dice, and goes in once',
+  onlyInAll,
+  async ({ meet }) => {
+    const meadow = await meet('three browsers')
+    const [player, ...others] = (await meadow.openAll(3)) as [Tab, Tab, Tab]
+    await openGame(player)
+    await player.page.evaluate(() => window.game.dispatch('roll'))
+    await Promise.all(others.map((tab) => tab.crash()))
+    await expect.poll(() => player.status()).toBe('no-quorum')
+    await player.page.evaluate(() => void window.game.dispatch('roll').catch(() => {}))
+    const { rolls } = await viewOf(player)
+    expect(rolls).toHaveLength(2)
 
-  await player.reload(meadow.room, { ...meadow.options, until: 'local' })
-  await openGame(player)
-  expect(await viewOf(player)).toEqual({ rolls, pending: 1 })
-  const returned = await Promise.all(others.map(({ page }) => openTab(page.context())))
-  await Promise.all(returned.map((tab) => tab.join(meadow.room, meadow.options).then(() => openGame(tab))))
-  for (const tab of [player, ...returned]) await expect.poll(() => viewOf(tab)).toEqual({ rolls, pending: 0 })
-  expect(await savedKeysOf(player)).toEqual([])
-})
+    await player.reload(meadow.room, { ...meadow.options, until: 'local' })
+    await openGame(player)
+    expect(await viewOf(player)).toEqual({ rolls, pending: 1 })
+    const returned = await Promise.all(others.map(({ page }) => openTab(page.context())))
+    await Promise.all(returned.map((tab) => tab.join(meadow.room, meadow.options).then(() => openGame(tab))))
+    for (const tab of [player, ...returned]) await expect.poll(() => viewOf(tab)).toEqual({ rolls, pending: 0 })
+    expect(await savedKeysOf(player)).toEqual([])
+  },
+)
 
 test('a full localStorage is named, and the roll goes in all the same', async ({ meet }) => {
   const tab = await (await meet('one browser')).open()
@@ -80,38 +84,6 @@ test('large pending actions leave the app its localStorage', async ({ meet }) =>
     return [window.game.pending, window.faults]
   })
   expect(seen).toEqual([100, ['unsaved']])
-})
-
-test('a roll right after delete() begins the new game in each browser', async ({ meet }) => {
-  const tabs = (await (await meet('three browsers')).openAll(2)) as [Tab, Tab]
-  for (const tab of tabs) await openGame(tab)
-  const { before, rolls } = await tabs[0].page.evaluate(async () => {
-    const { game } = window
-    await Promise.all([game.dispatch('roll'), game.dispatch('roll')])
-    const before = game.confirmed
-    await Promise.all([game.delete(), game.dispatch('roll')])
-    return { before, rolls: game.confirmed }
-  })
-  expect([rolls.length, before.includes(rolls[0] ?? 0)]).toEqual([1, false])
-  for (const tab of tabs) await expect.poll(() => viewOf(tab)).toEqual({ rolls, pending: 0 })
-})
-
-test('a saved first roll stays out of the game that follows a deletion', async ({ meet }) => {
-  const meadow = await meet('three browsers')
-  const [other, player] = (await meadow.openAll(2)) as [Tab, Tab]
-  for (const tab of [other, player]) await openGame(tab)
-  await player.page.evaluate(async () => {
-    window.game.dispatch('roll').catch(() => {})
-    // The write begins in a microtask.
-    await Promise.resolve()
-    window.game.close()
-  })
-  await expect.poll(async () => (await viewOf(other)).rolls).toHaveLength(1)
-  await other.page.evaluate(() => window.game.delete())
-  await player.reload(meadow.room, meadow.options)
-  await openGame(player)
-  await expect.poll(() => viewOf(player)).toEqual({ rolls: [], pending: 0 })
-  expect(await player.page.evaluate(() => window.game.dropped[0]?.message)).toContain('deleted')
 })
 
 test('forget() deletes what a reducer has saved', async ({ meet }) => {

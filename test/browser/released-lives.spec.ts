@@ -17,7 +17,7 @@ test('[N10] the lives that 0.8.0 has stored show that a profile is a copy', only
     return peerId
   }
   const host = await bob.open()
-  await loadBuild(host, '0.15.0')
+  await loadBuild(host, '0.8.0')
   await host.join('minutes', online)
   await host.set('title', 'Monday')
   const peerId = await visit(ann, '0.8.0', true)
@@ -26,6 +26,8 @@ test('[N10] the lives that 0.8.0 has stored show that a profile is a copy', only
   // The copy's counter passes that of the original, so only its list of lives shows that they have parted.
   for (let count = 0; count < 2; count++) expect(await visit(copy, '0.8.0', false)).toBe(peerId)
 
+  await loadBuild(host, 'present')
+  await host.join('minutes', online)
   expect(await visit(copy, 'present', true)).not.toBe(peerId)
   await visit(ann, 'present', true)
 })

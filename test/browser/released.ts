@@ -6,7 +6,7 @@ import { type Tab, test } from './kit.js'
  * Loads the test page with that release in the tab, or with today's code for `'present'`. All have one origin, so they
  * share the browser's storage. The page has not joined yet. Skips the test if git lacks the release's commit.
  *
- * @example const old = await meadow.open((tab) => loadBuild(tab, '0.15.0'))
+ * @example const old = await meadow.open((tab) => loadBuild(tab, previousRelease))
  */
 export async function loadBuild({ page }: Tab, build: Release | 'present'): Promise<void> {
   if (build !== 'present') {

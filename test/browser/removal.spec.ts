@@ -1,6 +1,6 @@
 /** Removing a person who has two tabs open. The query of a page's signaling URL is its user. */
 import { createSignalingServer } from '../../src/signaling/index.js'
-import { expect, type Tab, until } from './kit.js'
+import { expect, type Tab, unless, until } from './kit.js'
 import { type Profile, test } from './profiles.js'
 
 const name = 'plans'
@@ -32,7 +32,7 @@ const hasHeard = ({ page }: Tab, word: string) =>
 
 for (const isDeaf of [false, true]) {
   const title = isDeaf ? 'tabs that ignore their removal are cut off' : 'removed tabs leave, and can forget the room'
-  test(`[W6] ${title}, and their lock passes on`, async ({ profile }, info) => {
+  test(`[W6] ${title}, and their lock passes on`, unless(!isDeaf), async ({ profile }, info) => {
     const team = new Set(['/?ann', '/?bob'])
     const server = await createSignalingServer({
       port: 0,

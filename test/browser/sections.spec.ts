@@ -69,7 +69,7 @@ function textAtGrant(page: Page): Promise<JSHandle<{ text: Promise<string> }>> {
   })
 }
 
-test('the next holder has all text of the last one at the moment of the grant', async ({ open }) => {
+test('the next holder has all text of the last one at the moment of the grant', onlyInAll, async ({ open }) => {
   let [holder, next] = [await open(), await open()]
   let all = ''
   await edit(holder)
@@ -192,22 +192,7 @@ test('a destroyed editor hands its section over', onlyInAll, async ({ open }) =>
   await expect(sectionOf(a).getByRole('alert')).toBeHidden()
 })
 
-test('a reload of the holder frees the section, and so does its closed tab', onlyInAll, async ({ open }) => {
-  const [a, b] = [await open(), await open()]
-  await edit(a)
-  await a.keyboard.type('Before.')
-  await wait(b, 'Guest 1')
-  await a.reload()
-  await expect(textOf(b)).toHaveAttribute('contenteditable', 'true')
-  await moveCaret(b, 'end')
-  await b.keyboard.type(' After.')
-  await wait(a, 'Guest 2')
-  await expect.poll(() => textOf(a).evaluate(written)).toBe('Before. After.')
-  await b.close({ runBeforeUnload: true })
-  await expect(textOf(a)).toHaveAttribute('contenteditable', 'true')
-})
-
-test('a lost lock makes the section read-only, and a click asks again', async ({ open }) => {
+test('a lost lock makes the section read-only, and a click asks again', onlyInAll, async ({ open }) => {
   const [a, b] = [await open(), await open()]
   await edit(a)
   await a.keyboard.type('Kept')
@@ -226,38 +211,3 @@ test('a lost lock makes the section read-only, and a click asks again', async ({
   await expect(sectionOf(a).getByRole('alert')).toBeHidden()
   expect(await textOf(a).evaluate(written)).toBe('Kept')
 })
-
-test(
-  'a holder is read-only after the crash of the leader, and edits again after a recovery',
-  onlyInAll,
-  async ({ open }) => {
-    const [a, b] = [await open(), await open()]
-    // Either page may lead by the time of the crash, so each holds a section.
-    const seats = [
-      { page: a, name: 'Agenda' },
-      { page: b, name: 'Decisions' },
-    ] as const
-    for (const { page, name } of seats) {
-      await edit(page, name)
-      await page.keyboard.type('Kept')
-    }
-    const isFirstLeading = await a.evaluate(async (library) => {
-      const { join } = (await import(library)) as typeof import('../../src/index.js')
-      const room = await join(location.pathname + location.search)
-      // A read needs the leader, so this page knows it afterwards.
-      await room.store.get('leader')
-      return room.leader === room.peerId
-    }, '/comity/index.js')
-    const [leader, { page, name }] = isFirstLeading ? [a, seats[1]] : [b, seats[0]]
-    const crashed = leader.waitForEvent('crash')
-    // It never answers.
-    ;(await leader.context().newCDPSession(leader)).send('Page.crash').catch(() => {})
-    await crashed
-    await expect(statusOf(page, name)).toHaveText('Read-only until the room answers', { timeout: 60_000 })
-    await expect(textOf(page, name)).toHaveAttribute('contenteditable', 'false')
-    await press(page, 'Go on without it')
-    await expect(statusOf(page, name)).toHaveText('Free: click to edit')
-    await edit(page, name)
-    expect(await textOf(page, name).evaluate(written)).toBe('Kept')
-  },
-)

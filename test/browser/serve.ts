@@ -1,5 +1,5 @@
 /**
- * Serves the pages of the browser tests, and the library as `/src/index.ts`: `node scripts/run.mjs test/browser/serve.ts PORT`. Each script is
+ * Serves the pages of the browser tests, and the built library as `/src/index.ts`: `node --import ./scripts/resolve.ts test/browser/serve.ts PORT`. Each script is
  * bundled when it is first asked for, since a development server sends each new browser more than a hundred modules, and a test opens up to ten.
  * Below `/released/VERSION` the same pages run the build of that release.
  */
@@ -8,11 +8,12 @@ import { createServer } from 'node:http'
 import { dirname, join } from 'node:path'
 import process from 'node:process'
 import { setTimeout } from 'node:timers/promises'
+import { buildPackage } from '../../scripts/built-library.js'
 import { buildSite } from '../../scripts/site.js'
 import { root } from '../../scripts/tree.js'
-import { bundleWorker } from '../../scripts/worker-bundle.js'
 import { buildRelease, releaseNames } from '../released/builds.js'
 
+const present = await buildPackage()
 /** By address: the bundle of each script that was asked for, and the chunks that belong to it. */
 const scripts = new Map<string, Promise<Buffer | undefined>>()
 
@@ -31,18 +32,13 @@ async function bundle(path: string, file: string, dist?: string): Promise<Buffer
   }
 }
 
-async function bundleWorkerFile(dist?: string): Promise<Buffer> {
-  if (dist !== undefined) return readFile(join(dist, 'worker.js'))
-  return Buffer.from((await bundleWorker({ minify: true })).code)
-}
-
 async function answer(path: string): Promise<{ type: string; body: string | Buffer } | undefined> {
   const release = releaseNames.find((name) => path.startsWith(`/released/${name}/`))
   const file = release ? path.slice(`/released/${release}`.length) : path
   const dist = release && (await buildRelease(release))
   if (/^\/test\/browser\/.*\.html$/.test(file)) return { type: 'text/html', body: await readFile(join(root, file)) }
   // As a file: where a page may start no worker from a Blob, the library looks for it beside its own.
-  if (path.endsWith('/worker.js') && !scripts.has(path)) scripts.set(path, bundleWorkerFile(dist))
+  if (path.endsWith('/worker.js') && !scripts.has(path)) scripts.set(path, readFile(join(dist ?? present, 'worker.js')))
   if (/^\/(test\/browser|src)\/.*\.ts$/.test(file) && !scripts.has(path)) scripts.set(path, bundle(path, file, dist))
   const body = await scripts.get(path)
   return body && { type: 'text/javascript', body }
@@ -74,5 +70,3 @@ const server = createServer(async (request, response) => {
   else response.writeHead(404, { 'content-type': 'text/plain' }).end(`no page ${pathname}`)
 })
 server.listen(Number(process.argv[2]), '127.0.0.1')
-// The exit removes what scripts/run.mjs has written.
-process.on('SIGTERM', () => process.exit())

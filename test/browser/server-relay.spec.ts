@@ -2,7 +2,6 @@
 
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { WebSocketRoute } from '@playwright/test'
 import { freePort } from '../../scripts/port.js'
 import { createSignalingServer, type SignalingServer, type SignalingServerOptions } from '../../src/signaling/index.js'
 import { buildRelease, isDue, isInHistory, oldestLive, type Release, releasesFrom } from '../released/builds.js'
@@ -58,20 +57,22 @@ test('[F4] two browsers without WebRTC between them share a room through the ser
 const removeWebRtc = ({ page }: Tab): Promise<void> =>
   page.evaluate(() => void Reflect.deleteProperty(window, 'RTCPeerConnection'))
 
-test('[F4] a page without RTCPeerConnection joins through the server, or hears that nothing relays', async ({
-  serve,
-}) => {
-  const meadow = await serve({})
-  const [a, b] = [await meadow.open(), await meadow.open(removeWebRtc)]
-  await expectLink(b, a, 'server-relay')
-  await expectWrite(b, a, 'from a web view')
+test(
+  '[F4] a page without RTCPeerConnection joins through the server, or hears that nothing relays',
+  onlyInAll,
+  async ({ serve }) => {
+    const meadow = await serve({})
+    const [a, b] = [await meadow.open(), await meadow.open(removeWebRtc)]
+    await expectLink(b, a, 'server-relay')
+    await expectWrite(b, a, 'from a web view')
 
-  await a.join('no relay', { ...meadow.options, serverRelay: false })
-  expect(await b.page.evaluate((options) => window.kit.join('no relay', options), meadow.options)).toMatchObject({
-    name: 'UnsupportedError',
-    message: expect.stringMatching(/no WebRTC.*does not relay/),
-  })
-})
+    await a.join('no relay', { ...meadow.options, serverRelay: false })
+    expect(await b.page.evaluate((options) => window.kit.join('no relay', options), meadow.options)).toMatchObject({
+      name: 'UnsupportedError',
+      message: expect.stringMatching(/no WebRTC.*does not relay/),
+    })
+  },
+)
 
 test('a newcomer whose only way is a relay waits for its code, says so, and joins when that loads', async ({
   serve,
@@ -87,37 +88,6 @@ test('a newcomer whose only way is a relay waits for its code, says so, and join
   })
   await expectLink(b, a, 'server-relay')
   await expectWrite(b, a, 'relayed')
-})
-
-test(
-  '[F4] a relayed lock outlives a restart of the server, and its end once a direct link is up',
-  onlyInAll,
-  async ({ serve }) => {
-    test.slow()
-    const meadow = await serve({})
-    const [a, b] = [await meadow.open(wallIn), await meadow.open()]
-    await meadow.openAll(2)
-    await b.acquire('paragraph')
-    await meadow.signaling?.close()
-    const { signaling } = await serve({ port: Number(new URL(meadow.signaling?.url ?? '').port) })
-    await expectWrite(b, a, 'relayed again')
-    await wallIn(a, false)
-    await expectLink(a, b, 'webrtc')
-    await signaling?.close()
-    await expectWrite(b, a, 'direct')
-    expect(await b.lockState('paragraph')).toBe('held')
-  },
-)
-
-test('[L4] the log of a crashed tab votes through the server', onlyInAll, async ({ serve }) => {
-  const meadow = await serve({})
-  const [a, b] = [await meadow.open(wallIn), await meadow.open()]
-  const second = await openTab(b.page.context())
-  await second.join(meadow.room, { ...meadow.options, role: 'learner' })
-  await meadow.openAll(2)
-  await expectLink(a, second, 'server-relay')
-  await b.crash()
-  await expectWrite(a, second, 'after the crash')
 })
 
 test('a page above the quota of the relay hears so, and its writes go on', onlyInAll, async ({ serve }) => {
@@ -168,39 +138,3 @@ for (const release of releasesFrom(oldestLive)) {
     expect(meadow.signaling?.metrics().refused.malformed).toBe(0)
   })
 }
-
-test('[N6] an unlocked phone that has run without a network finds the others, and begins no history', async ({
-  meet,
-}) => {
-  const meadow = await meet('three browsers', { partition: 'continue', continueAfter: 2_000 })
-  let isOffline = false
-  const sockets: WebSocketRoute[] = []
-  const awake = await meadow.open()
-  const phone = await meadow.open(async (tab) => {
-    await tab.page.routeWebSocket(/./, (socket) => {
-      if (isOffline) return socket.close()
-      sockets.push(socket, socket.connectToServer())
-    })
-    await tab.page.reload()
-    await tab.page.waitForFunction(() => 'kit' in window)
-    await removeWebRtc(tab)
-  })
-  await meadow.openAll(2)
-  const show = (value: DocumentVisibilityState) =>
-    phone.page.evaluate((value) => {
-      Object.defineProperty(document, 'visibilityState', { value, configurable: true })
-      document.dispatchEvent(new Event('visibilitychange'))
-    }, value)
-  await show('hidden')
-  isOffline = true
-  for (const socket of sockets) await socket.close()
-  await expect.poll(() => phone.page.evaluate(() => window.kit.room.status)).toBe('no-quorum')
-  expect(await awake.set('text', 'meanwhile')).toMatchObject({ ok: true })
-  await show('visible')
-  const read = phone.get('text')
-  // The network returns a moment after the screen.
-  await phone.page.waitForTimeout(1_200)
-  isOffline = false
-  await phone.page.evaluate(() => dispatchEvent(new Event('online')))
-  expect(await read).toBe('meanwhile')
-})

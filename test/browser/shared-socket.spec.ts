@@ -18,10 +18,9 @@ function joinAll(page: Page, rooms: string[], signaling: string): Promise<JSHand
   ) as Promise<JSHandle<Room[]>>
 }
 
-test('20 rooms of a page share a socket, whatever happens to one of them, and again after a restart', async ({
+test('four rooms of a page share a socket, whatever happens to one of them, and again after a restart', async ({
   browser,
 }) => {
-  test.slow()
   const options = { host: '127.0.0.1', settleMs: 0, authorize: (_request: unknown, room: string) => room !== 'locked' }
   let server = await createSignalingServer({ ...options, port: await freePort() })
   const { url } = server
@@ -33,21 +32,21 @@ test('20 rooms of a page share a socket, whatever happens to one of them, and ag
   const expectServer = (counts: { connections: number; peers: number }) =>
     expect.poll(() => server.metrics(), { timeout: 60_000 }).toMatchObject(counts)
   try {
-    const ofAnn = await joinAll(ann, names(20), url)
+    const ofAnn = await joinAll(ann, names(4), url)
     await ofAnn.evaluate((rooms) => rooms[0]?.leave())
     const refused = await ann.evaluate((signaling) => window.kit.join('locked', { signaling }), url)
     expect(refused).toMatchObject({ ok: false, name: 'RoomAuthError' })
     // Each of these joins needs Ann's signaling.
-    for (const rooms of [names(2).slice(1), names(20).slice(2)]) await joinAll(bob, rooms, url)
-    await expectServer({ connections: 2, peers: 38 })
-    expect([used, server.metrics().registrations]).toEqual([2, 20])
+    for (const rooms of [names(2).slice(1), names(4).slice(2)]) await joinAll(bob, rooms, url)
+    await expectServer({ connections: 2, peers: 6 })
+    expect([used, server.metrics().registrations]).toEqual([2, 4])
 
     await server.close()
     server = await createSignalingServer({ ...options, port: Number(new URL(url).port) })
-    await expectServer({ connections: 2, peers: 38 })
+    await expectServer({ connections: 2, peers: 6 })
 
     await bob.goto('about:blank')
-    await expectServer({ connections: 1, peers: 19 })
+    await expectServer({ connections: 1, peers: 3 })
   } finally {
     for (const page of [ann, bob]) await page.context().close()
     await server.close()

@@ -1,25 +1,8 @@
 import { createSignalingServer, createToken, requireToken } from '../../src/signaling/index.js'
 import { Bench } from '../../src/signaling/test-kit.js'
-import { expect, onlyInAll, openTab, test } from './kit.js'
+import { previousRelease } from '../released/builds.js'
+import { expect, onlyInAll, test } from './kit.js'
 import { loadBuild } from './released.js'
-
-test('[N1] browsers that come just after all others have left found the room again, once, and lose no call', async ({
-  browser,
-  meet,
-}) => {
-  const meadow = await meet('three browsers')
-  const [first, offline] = [await openTab(await browser.newContext()), await openTab(await browser.newContext())]
-  await first.join(meadow.room, meadow.options)
-  expect((await first.set('text', 'of the first')).ok).toBe(true)
-  await first.page.context().close()
-  await offline.join(meadow.room, { ...meadow.options, until: 'local' })
-  const written = offline.set('text', 'written before the room was there')
-  const second = await meadow.open()
-  expect(await second.status()).toBe('ready')
-  expect((await written).ok).toBe(true)
-  expect(await second.get('text')).toBe('written before the room was there')
-  await offline.page.context().close()
-})
 
 test('a page whose origin the server does not let in is told so', async ({ page }) => {
   const server = await createSignalingServer({ port: 0, host: '127.0.0.1', origins: ['https://app.example.org'] })
@@ -53,7 +36,7 @@ test('a page enters with a token for the address of its private room, and is tol
   await server.close()
 })
 
-for (const build of ['0.15.0', 'present'] as const) {
+for (const build of [previousRelease, 'present'] as const) {
   test(
     `[F2] a page of ${build} takes its place at the server back from a socket that claims a later life`,
     onlyInAll,

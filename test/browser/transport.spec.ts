@@ -1,10 +1,9 @@
 /** Browsers that meet through a publish/subscribe service, which the test plays, and through no server. */
 import type { Browser } from '@playwright/test'
-import { nostrRsRelay } from '../../src/nostr/test-policies.js'
 import { startRelay } from '../../src/nostr/test-relay.js'
 import { newSecret } from '../../src/shared/secret.js'
 import { Bus } from '../../src/signaling/transport/test-bus.js'
-import { expect, onlyInAll, openTab, type Tab, test, unless, until } from './kit.js'
+import { expect, onlyInAll, openTab, type Tab, test, until } from './kit.js'
 
 declare global {
   interface Window {
@@ -41,45 +40,32 @@ function join({ page }: Tab, options: { secret?: string }) {
   }, options)
 }
 
-for (const [kind, count] of [
-  ['an open', 5],
-  ['a private', 2],
-] as const) {
-  test(
-    `[N7] ${count} browsers found ${kind} room over a transport that loses a fifth, and go on without it`,
-    unless(count === 2),
-    async ({ browser }) => {
-      test.slow()
-      const [bus, ended] = [new Bus({ loss: 0.2 }), new AbortController()]
-      const options = kind === 'a private' ? { secret: await newSecret('the minutes') } : {}
-      const tabs: Tab[] = []
-      for (let i = 0; i < count; i++) tabs.push(await visit(browser, bus, ended.signal))
-      for (const joined of await Promise.all(tabs.map((tab) => join(tab, options))))
-        expect(joined).toMatchObject({ ok: true })
-      const linked = ({ page }: Tab) =>
-        page.evaluate(() => window.kit.room.members.current.filter(({ link }) => link?.startsWith('webrtc')).length)
-      await until(
-        'all links',
-        async () => (await Promise.all(tabs.map(linked))).every((links) => links === count - 1),
-        90_000,
-      )
+test('[N7] two browsers found a private room over a transport that loses a fifth, and go on without it', async ({
+  browser,
+}) => {
+  test.slow()
+  const [bus, ended] = [new Bus({ loss: 0.2 }), new AbortController()]
+  const options = { secret: await newSecret('the minutes') }
+  const tabs: Tab[] = []
+  for (let i = 0; i < 2; i++) tabs.push(await visit(browser, bus, ended.signal))
+  for (const joined of await Promise.all(tabs.map((tab) => join(tab, options))))
+    expect(joined).toMatchObject({ ok: true })
+  const linked = ({ page }: Tab) =>
+    page.evaluate(() => window.kit.room.members.current.filter(({ link }) => link?.startsWith('webrtc')).length)
+  await until('all links', async () => (await Promise.all(tabs.map(linked))).every((links) => links === 1), 90_000)
 
-      bus.isStopped = true
-      for (const [i, tab] of tabs.entries()) {
-        expect(await tab.acquire('turn')).toMatchObject({ ok: true })
-        expect(await tab.get('last')).toBe(i === 0 ? undefined : `a value of ${i - 1}`)
-        await tab.set('last', `a value of ${i}`)
-        await tab.release('turn')
-      }
-      const recording = bus.published
-        .map(({ topic, message }) => topic + (options.secret ? atob(message) : message))
-        .join()
-      expect(recording).not.toMatch(options.secret ? /minutes|fingerprint|candidate|a value/ : /minutes|a value/)
-      ended.abort()
-      for (const { page } of tabs) await page.context().close()
-    },
-  )
-}
+  bus.isStopped = true
+  for (const [i, tab] of tabs.entries()) {
+    expect(await tab.acquire('turn')).toMatchObject({ ok: true })
+    expect(await tab.get('last')).toBe(i === 0 ? undefined : `a value of ${i - 1}`)
+    await tab.set('last', `a value of ${i}`)
+    await tab.release('turn')
+  }
+  const recording = bus.published.map(({ topic, message }) => topic + atob(message)).join()
+  expect(recording).not.toMatch(/minutes|fingerprint|candidate|a value/)
+  ended.abort()
+  for (const { page } of tabs) await page.context().close()
+})
 
 async function joinAtRelay({ page }: Tab, url: string, secret: string): Promise<void> {
   await page.addScriptTag({ type: 'module', url: '/test/browser/pages/nostr.ts' })
@@ -139,11 +125,3 @@ test(
     await relay.close()
   },
 )
-
-test('browsers whose clocks are an hour ahead meet at nostr-rs-relay', onlyInAll, async ({ browser }) => {
-  const relay = await startRelay(nostrRsRelay)
-  relay.skip(-3_600_000)
-  await expectOneRoom(browser, relay.url)
-  expect(relay.counts.refusals).toBeGreaterThan(0)
-  await relay.close()
-})

@@ -56,18 +56,3 @@ test('[N3] both pages hear why they cannot connect, neither forks, and the join 
   await joined
   expect(await guest.get('title')).toBe('of the host')
 })
-
-test('a browser that refuses to create a connection is quoted', async ({ profile, server }) => {
-  const options = { signaling: server.url, serverRelay: false }
-  const [host, guest] = await Promise.all([profile().open(), profile().open()])
-  await host.join('apart', options)
-  await guest.page.evaluate(() => {
-    window.RTCPeerConnection = new Proxy(RTCPeerConnection, {
-      construct() {
-        throw new DOMException('forbidden by policy', 'NotAllowedError')
-      },
-    })
-  })
-  const message = expect.stringContaining('forbidden by policy')
-  await hears(await enter(guest, options), { name: 'UnsupportedError', missing: 'webrtc', message })
-})

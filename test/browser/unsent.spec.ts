@@ -105,7 +105,10 @@ test('[X8] a page shows by a lock that it runs, and hears when another tab has t
   })
   const isOrphan = () => second.evaluate(async () => (await window.unsent.marks.read()).marks[0]?.isOrphan)
   const isAwake = () =>
-    second.evaluate(async () => (await navigator.locks.query()).held?.some(({ name }) => name?.endsWith(':awake')))
+    second.evaluate(
+      async (key) => (await navigator.locks.query()).held?.some(({ name }) => name?.endsWith(`${key}:awake`)),
+      key,
+    )
   const call = (name: 'ask' | 'takeIfSilent') =>
     second.evaluate(({ name, key }) => window.unsent.marks[name](key), { name, key })
   await call('ask')

@@ -12,7 +12,7 @@ import {
   releases,
   releasesFrom,
 } from '../released/builds.js'
-import { expect, type Tab, test, unless } from './kit.js'
+import { expect, onlyInAll, type Tab, test, unless } from './kit.js'
 import { loadBuild } from './released.js'
 
 /** The worker of a version that was never released: the same code, with other abilities. */
@@ -35,6 +35,7 @@ const imports = `
   import { baseVersion, machineVersion, versionNeeded } from '../../machine/version.js'
   import { protocol } from './versions.js'
   export const foundingVersion = ({ canApply }) => Math.min(canApply, baseVersion)
+  export const versionToAsk = ({ versionNeeded }, command) => versionNeeded(command)
   const [oldest, today] = [protocol[0], protocol.at(-1)]
 `
 /** The next one: it speaks one version more, and can apply one more. */
@@ -59,6 +60,7 @@ async function machineOf(tab: Tab): Promise<number> {
 
 /** The machine version of a new room of that release. From 0.4.0 to 0.15.0 it rises only for a command that needs it. */
 function foundedAt(release: Release): number {
+  if (release === '0.16.0') return 8
   return releases[isBefore(release, '0.4.0') ? release : '0.3.0'].machineVersion
 }
 
@@ -134,14 +136,14 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
         },
       )
 
-    for (const release of ['0.2.0', '0.12.0'] as const)
+    for (const release of ['0.15.0'] as const)
       for (const [founding, coming] of [
         [release, 'present'],
         ['present', release],
       ] as const)
         test(
           `[F1] a tab of ${coming} is refused by a room of ${founding}, and both are told`,
-          unless(meeting === 'three browsers' && release === '0.12.0'),
+          unless(meeting === 'three browsers' && isDue(release)),
           async ({ meet }) => {
             const meadow = await meet(meeting)
             const member = await meadow.open((tab) => loadBuild(tab, founding))
@@ -173,7 +175,7 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
 for (const release of releaseNames) {
   test(
     `[F5] a page of ${release} reloads with today's code, and has its identity and data`,
-    unless(isDue(release) || release === '0.2.0'),
+    unless(isDue(release)),
     async ({ meet }) => {
       const meadow = await meet('one browser')
       const tab = await meadow.open((tab) => loadBuild(tab, release))
@@ -221,10 +223,14 @@ for (const release of releasesFrom(oldestLive))
     },
   )
 
-test('[F1] a tab that is too old is refused with an error of its type, and harms no other tab', async ({ meet }) => {
-  const meadow = await meet('three browsers')
-  const tabs = [await meadow.open(), await meadow.open()]
-  await expect(meadow.open((tab) => install(tab, ancient))).rejects.toThrow('IncompatiblePeerError')
-  await work(tabs)
-  for (const tab of tabs) expect([await tab.status(), await tab.failure()]).toEqual(['ready', null])
-})
+test(
+  '[F1] a tab that is too old is refused with an error of its type, and harms no other tab',
+  onlyInAll,
+  async ({ meet }) => {
+    const meadow = await meet('three browsers')
+    const tabs = [await meadow.open(), await meadow.open()]
+    await expect(meadow.open((tab) => install(tab, ancient))).rejects.toThrow('IncompatiblePeerError')
+    await work(tabs)
+    for (const tab of tabs) expect([await tab.status(), await tab.failure()]).toEqual(['ready', null])
+  },
+)

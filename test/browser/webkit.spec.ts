@@ -107,28 +107,30 @@ test('`await using` gives a lock back, though the browser has no symbol for it',
   await tab.close()
 })
 
-test('a page that stands still stops its worker too: afterwards its lock is held, and all that was written is there', async ({
-  open,
-}) => {
-  const [a, b] = [await open(), await open()]
-  await joinAll('blocked', [a, b])
-  expect((await a.acquire('paragraph')).ok).toBe(true)
-  expect((await a.set('before', 'agreed')).ok).toBe(true)
-  // From a timer: the command for it has to end before the page stands still.
-  await a.evaluate(() => {
-    setTimeout(() => window.kit.block(3_000))
-  })
-  // It may be answered only after the block.
-  expect((await b.set('meanwhile', 'by the other tab')).ok).toBe(true)
-  for (const tab of [a, b]) {
-    expect(await tab.get('before')).toBe('agreed')
-    expect(await tab.get('meanwhile')).toBe('by the other tab')
-  }
-  expect(await a.lockState('paragraph')).toBe('held')
-  const granted = b.acquire('paragraph')
-  await a.release('paragraph')
-  expect((await granted).ok).toBe(true)
-})
+test(
+  'a page that stands still stops its worker too: afterwards its lock is held, and all that was written is there',
+  onlyInAll,
+  async ({ open }) => {
+    const [a, b] = [await open(), await open()]
+    await joinAll('blocked', [a, b])
+    expect((await a.acquire('paragraph')).ok).toBe(true)
+    expect((await a.set('before', 'agreed')).ok).toBe(true)
+    // From a timer: the command for it has to end before the page stands still.
+    await a.evaluate(() => {
+      setTimeout(() => window.kit.block(3_000))
+    })
+    // It may be answered only after the block.
+    expect((await b.set('meanwhile', 'by the other tab')).ok).toBe(true)
+    for (const tab of [a, b]) {
+      expect(await tab.get('before')).toBe('agreed')
+      expect(await tab.get('meanwhile')).toBe('by the other tab')
+    }
+    expect(await a.lockState('paragraph')).toBe('held')
+    const granted = b.acquire('paragraph')
+    await a.release('paragraph')
+    expect((await granted).ok).toBe(true)
+  },
+)
 
 test('[F3][L3] a page stands still for long: the other tab takes its part over, and it comes back as its next life', async ({
   open,

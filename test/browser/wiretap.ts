@@ -43,7 +43,9 @@ export async function startWiretap(server: string): Promise<Wiretap> {
 
   const proxy = createServer((request, response) => {
     recordHead(request)
-    const { method, headers, url } = request
+    const { method, url } = request
+    // The demo lets in only its own pages.
+    const headers = { ...request.headers, ...(request.headers.origin && { origin }) }
     const onward = forward(origin + url, { method, headers }, (answer) => {
       answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers))
     })

@@ -129,3 +129,24 @@ test('two pages from files share a lock, by BroadcastChannel and by WebRTC', asy
     await rm(folder, { recursive: true, force: true })
   }
 })
+
+test('a stack trace from the worker names its methods, also the private ones', async ({ page }) => {
+  await page.goto('/test/browser/pages/room.html')
+  const started = page.waitForEvent('worker')
+  const room = await page.evaluateHandle(async () => {
+    const { join }: typeof comity = await import('/src/index.ts' as string)
+    return join('stack')
+  })
+  const worker = await started
+  const stacks = await worker.evaluateHandle(() => {
+    const all: unknown[] = []
+    const { transaction } = IDBDatabase.prototype
+    IDBDatabase.prototype.transaction = function (...args) {
+      all.push(new Error().stack)
+      return transaction.apply(this, args)
+    }
+    return all
+  })
+  await room.evaluate(({ store }) => store.set('key', 1))
+  expect(await stacks.evaluate((all) => all.join('\n'))).toMatch(/#transact .*#unlessFailed .*#write /s)
+})

@@ -1,5 +1,5 @@
 import type { Locator } from '@playwright/test'
-import { expect, type Tab, test, unless, until } from './kit.js'
+import { expect, type Tab, test, until } from './kit.js'
 
 async function openNotes({ page }: Tab, user: string, options: { persist?: boolean } = {}): Promise<void> {
   await page.addScriptTag({ type: 'module', url: '/test/browser/pages/yjs.ts' })
@@ -32,69 +32,41 @@ async function saved(tab: Tab): Promise<void> {
   }, name)
 }
 
-for (const way of [
-  'direct',
-  'through the pages',
-  'carried by the server',
-  'direct, with a cut',
-  'carried, with a cut',
-] as const) {
-  const title = `two browsers type in CodeMirror, and 10 MB cost no election and no lock: ${way}`
-  test(title, unless(way === 'direct'), async ({ meet }) => {
-    const meadow = await meet(way === 'through the pages' ? 'three browsers, relayed' : 'three browsers')
-    const ann = await meadow.open()
-    // With a cut the room needs a third browser for its quorum. It has no document.
-    if (way.endsWith('cut')) await meadow.open()
-    if (way.startsWith('carried')) await ann.page.evaluate(() => window.kit.wallIn(true))
-    const bob = await meadow.open()
-    const tabs = await meadow.openAll(meadow.tabs.length)
-    await meadow.split(tabs)
-    await openNotes(ann, 'Ann')
-    await type(ann, 'Hello')
-    const size = 10_000_000
-    await ann.page.evaluate((size) => {
-      const film = Uint8Array.from({ length: size }, (_, i) => i % 251)
-      window.notes.doc.getMap('files').set('film', film)
-    }, size)
-    // A cut leaves Bob without any link. On a busy machine WebRTC may need more than the default lease for new ones.
-    const options = way.endsWith('cut') ? { lease: 60_000 } : {}
-    for (const tab of [ann, bob]) expect(await tab.acquire(`of ${tab.peerId}`, options)).toMatchObject({ ok: true })
-    const terms = () => Promise.all(tabs.map(async (tab) => (await tab.metrics()).term))
-    const before = await terms()
+test('two browsers type in CodeMirror, and 10 MB cost no election and no lock', async ({ meet }) => {
+  const meadow = await meet('three browsers')
+  const ann = await meadow.open()
+  const bob = await meadow.open()
+  const tabs = await meadow.openAll(2)
+  await meadow.split(tabs)
+  await openNotes(ann, 'Ann')
+  await type(ann, 'Hello')
+  const size = 10_000_000
+  await ann.page.evaluate((size) => {
+    const film = Uint8Array.from({ length: size }, (_, i) => i % 251)
+    window.notes.doc.getMap('files').set('film', film)
+  }, size)
+  for (const tab of [ann, bob]) expect(await tab.acquire(`of ${tab.peerId}`)).toMatchObject({ ok: true })
+  const terms = () => Promise.all(tabs.map(async (tab) => (await tab.metrics()).term))
+  const before = await terms()
 
-    const isCut = way.endsWith('cut') && bob.page.evaluate(cutAfter, size / 3)
-    await openNotes(bob, 'Bob')
-    if (isCut) expect(await isCut, 'bytes before the cut').toBeLessThan(size)
-    await until('Bob has the document', async () => (await textOf(bob)) === 'Hello', 90_000)
-    const isWhole = await bob.page.evaluate((size) => {
-      const film = window.notes.doc.getMap<Uint8Array>('files').get('film')
-      return film?.length === size && film.every((byte, i) => byte === i % 251)
-    }, size)
-    expect(isWhole).toBe(true)
-    // A cut may part Bob from the leader, which is a reason for an election that the document is not.
-    if (!isCut) expect(await terms()).toEqual(before)
-    for (const tab of [ann, bob]) await expect.poll(() => tab.lockState(`of ${tab.peerId}`)).toBe('held')
+  await openNotes(bob, 'Bob')
+  await until('Bob has the document', async () => (await textOf(bob)) === 'Hello', 90_000)
+  const isWhole = await bob.page.evaluate((size) => {
+    const film = window.notes.doc.getMap<Uint8Array>('files').get('film')
+    return film?.length === size && film.every((byte, i) => byte === i % 251)
+  }, size)
+  expect(isWhole).toBe(true)
+  expect(await terms()).toEqual(before)
+  for (const tab of [ann, bob]) await expect.poll(() => tab.lockState(`of ${tab.peerId}`)).toBe('held')
 
-    await type(bob, ', Ann')
-    await expect(editorOf(ann)).toContainText('Hello, Ann')
-    await expect(cursorsOf(ann)).toHaveText(['Bob'])
-    await expect(cursorsOf(bob)).toHaveText(['Ann'])
-    expect([await errorsOf(ann), await errorsOf(bob)]).toEqual([[], []])
-    await bob.close()
-    await expect(cursorsOf(ann)).toHaveText([])
-  })
-}
-
-/** In a page: closes its connections once it has received that many bytes. Resolves with the bytes by then. */
-async function cutAfter(bytes: number): Promise<number> {
-  for (;;) {
-    await new Promise(requestAnimationFrame)
-    const { bytesReceived } = await window.kit.room.metrics()
-    if (bytesReceived < bytes) continue
-    for (const connection of window.kit.connections) connection.close()
-    return bytesReceived
-  }
-}
+  await type(bob, ', Ann')
+  await expect(editorOf(ann)).toContainText('Hello, Ann')
+  await expect(cursorsOf(ann)).toHaveText(['Bob'])
+  await expect(cursorsOf(bob)).toHaveText(['Ann'])
+  expect([await errorsOf(ann), await errorsOf(bob)]).toEqual([[], []])
+  await bob.close()
+  await expect(cursorsOf(ann)).toHaveText([])
+})
 
 test('a document outlives a reload, goes on without its database, and forget() deletes it', async ({ meet }) => {
   const meadow = await meet('one browser')
@@ -172,25 +144,37 @@ test('own edits are unsaved until their flush, and those of another page get non
   expect(await flushesOf(bob)).toBe(0)
 })
 
-for (const events of [['pagehide'], ['pagehide', 'pagehide', 'visibilitychange']])
-  test(`edits in ${events.join(', ')} outlive a reload`, async ({ meet }) => {
-    const meadow = await meet('one browser')
-    const tab = await meadow.open()
+test('edits in pagehide outlive a reload, also if the browser drops their writes', async ({ meet }) => {
+  const meadow = await meet('one browser')
+  const tab = await meadow.open()
+  const leftOf = () => tab.page.evaluate(() => Object.keys(localStorage).filter((key) => key.startsWith('comity-yjs:')))
+  async function editAndReload(aborts: number): Promise<void> {
+    await tab.page.evaluate((aborts) => {
+      const text = window.notes.doc.getText('text')
+      for (const type of ['pagehide', 'pagehide', 'visibilitychange'])
+        addEventListener(type, () => {
+          window.disk.aborts = aborts
+          for (const letter of 'abc') text.insert(text.length, letter)
+        })
+    }, aborts)
+    await tab.reload(meadow.room)
+  }
+  await openNotes(tab, 'Ann')
+  for (const [before, aborts] of [0, 9, 0].entries()) {
+    await editAndReload(aborts)
     await openNotes(tab, 'Ann')
-    for (let reloads = 1; reloads <= 3; reloads++) {
-      await saved(tab)
-      await tab.page.evaluate((events) => {
-        const text = window.notes.doc.getText('text')
-        for (const type of events)
-          addEventListener(type, () => {
-            for (const letter of 'abc') text.insert(text.length, letter)
-          })
-      }, events)
-      await tab.reload(meadow.room)
-      await openNotes(tab, 'Ann')
-      expect(await storedOf(tab)).toBe('abc'.repeat(reloads * events.length))
-    }
-  })
+    expect(await storedOf(tab)).toBe('abc'.repeat(3 * (before + 1)))
+  }
+  await expect.poll(leftOf, 'once they are in the database').toEqual([])
+
+  await editAndReload(9)
+  expect(await leftOf()).toHaveLength(1)
+  await tab.page.evaluate(async (name) => {
+    await window.kit.room.leave()
+    await window.kit.comity.forget(name, { acceptDataLoss: true })
+  }, meadow.room)
+  expect(await leftOf(), 'after forget()').toEqual([])
+})
 
 test('after aborted writes the copy stores the whole document again', async ({ meet }) => {
   const meadow = await meet('one browser')

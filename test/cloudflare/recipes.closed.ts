@@ -7,6 +7,7 @@ import { killGroup, npmCommand } from '../../scripts/processes.js'
 import type { Room } from '../../src/index.js'
 import { httpStorage } from '../../src/mailbox/storage/http.js'
 import { box, copyOf, put } from '../../src/signaling/mailbox/test-mailbox.js'
+import { accountAt, ask, enterAs as enterWith } from '../../src/signaling/server/test-logins.js'
 import { createToken } from '../../src/signaling/server/token.js'
 import { Bench, enterMessage } from '../../src/signaling/test-kit.js'
 import { enterAs } from '../package/bar.js'
@@ -71,30 +72,33 @@ async function serve(args: readonly string[]): Promise<string> {
   return url
 }
 
-it("wrangler opens the app's routes, also offline, and lets browsers keep only the hashed files", async () => {
-  const { origin } = new URL(await serve(['exec', '--no', '--', 'wrangler', 'dev', '--ip', '127.0.0.1']))
-  const script = await expectRoutes(origin)
-  expect(script.headers.get('cache-control')).toBe('public, max-age=31536000, immutable')
-  for (const path of ['/', '/view'])
-    expect(String((await fetch(origin + path)).headers.get('cache-control'))).not.toContain('immutable')
-  await bench.entered(`${origin.replace('http', 'ws')}/signal`, 'trip', 'ada')
+it.runIf(isThorough)(
+  "wrangler opens the app's routes, also offline, and lets browsers keep only the hashed files",
+  async () => {
+    const { origin } = new URL(await serve(['exec', '--no', '--', 'wrangler', 'dev', '--ip', '127.0.0.1']))
+    const script = await expectRoutes(origin)
+    expect(script.headers.get('cache-control')).toBe('public, max-age=31536000, immutable')
+    for (const path of ['/', '/view'])
+      expect(String((await fetch(origin + path)).headers.get('cache-control'))).not.toContain('immutable')
+    await bench.entered(`${origin.replace('http', 'ws')}/signal`, 'trip', 'ada')
 
-  const ada = await people.open(`${origin}/game/7`)
-  await enterAs(ada, 'Ada')
-  await ada.getByLabel('Note').fill('Ship it')
-  await ada.waitForFunction(() => navigator.serviceWorker.controller && room.unsaved.current === 0)
-  await ada.context().setOffline(true)
-  await ada.goto(`${origin}/game/8`)
-  await sees(ada, 'Ship it')
-  await expect(ada.goto(`${origin}/signal`)).rejects.toThrow('ERR_INTERNET_DISCONNECTED')
-})
+    const ada = await people.open(`${origin}/game/7`)
+    await enterAs(ada, 'Ada')
+    await ada.getByLabel('Note').fill('Ship it')
+    await ada.waitForFunction(() => navigator.serviceWorker.controller && room.unsaved.current === 0)
+    await ada.context().setOffline(true)
+    await ada.goto(`${origin}/game/8`)
+    await sees(ada, 'Ship it')
+    await expect(ada.goto(`${origin}/signal`)).rejects.toThrow('ERR_INTERNET_DISCONNECTED')
+  },
+)
 
 it("create writes the manual's settings with the folder's name, and keeps local secrets out of git", () => {
   const read = (file: string): string => readFileSync(inApp(file), 'utf8')
   const name = expect.stringMatching(/^our-app-[\da-f]{6}$/)
   expect(JSON.parse(read('wrangler.jsonc'))).toEqual({ ...JSON.parse(settings), name, main: 'worker.ts' })
   expect(read('.gitignore')).toContain('.dev.vars')
-  expect(read('vite.config.ts')).toContain('comity({ printCommand: false }),')
+  expect(read('vite.config.ts')).toContain('{ printCommand: false, firstVisit:')
   expect(read('tsconfig.json')).toContain('worker.ts')
 })
 
@@ -119,6 +123,38 @@ it('a token opens one room and its mailbox, and the operator deletes one mailbox
   const byName = await fetch(`${origin}/mailbox?room=club`, { method: 'DELETE', headers: { operator: 'yes' } })
   expect(byName.status).toBe(500)
   expect(await storageOf('other').get(box, copy.id)).toEqual(copy.bytes)
+})
+
+it('[W10] with `identify` a cookie opens the rooms of its space, until `recheck` finds it ended', async () => {
+  await bundle(
+    'logins',
+    `import { createServerObject, recheck, worker } from 'comity/cloudflare'
+    const sessions = new Set(['ann', 'eve'])
+    export const Comity = createServerObject({
+      identify: ({ headers: { cookie } }) => sessions.has(cookie) && { user: cookie, name: cookie, space: cookie },
+    })
+    export default {
+      async fetch(request, env) {
+        if (request.method !== 'DELETE') return worker.fetch(request, env)
+        sessions.delete('ann')
+        await recheck(env, 'ann')
+        return new Response()
+      },
+    }`,
+  )
+  const { url, origin } = await startWorkerd({ project: 'logins' })
+  const ann = await accountAt(url, { cookie: 'ann' })
+  const page = await enterWith(bench, url, { cookie: 'ann' }, ann)
+  const list = (cookie: string) => ask(url, { cookie }, { type: 'list', room: ann.address, box, token: ann.stamp })
+  expect([page.answer.type, (await list('ann')).ids, (await list('eve')).refused]).toEqual([
+    'entered',
+    [],
+    'unauthorized',
+  ])
+  expect((await enterWith(bench, url, { cookie: 'eve' }, ann)).answer.type).toBe('removed')
+  await fetch(`${origin}/session`, { method: 'DELETE' })
+  await page.closed
+  expect((await enterWith(bench, url, { cookie: 'ann' }, ann)).answer.type).toBe('removed')
 })
 
 describe.runIf(isThorough)('at length', () => {

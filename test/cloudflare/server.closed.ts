@@ -94,12 +94,14 @@ describe('passes', () => {
   })
 })
 
-it("lets in only its own origin by default, and names the app's STUN server", async () => {
-  const { url, origin } = await startWorkerd()
+it("lets in only its own origin by default, logs that refusal, and names the app's STUN server", async () => {
+  const workerd = await startWorkerd()
+  const { url, origin } = workerd
   await (await bench.raw(url, { origin })).settle()
   expect(await (await bench.raw(url, { origin: 'https://example.org' })).take('error')).toMatchObject({
     code: 'origin',
   })
+  await expect.poll(() => workerd.log).toContain('refused a page with origin')
   const { answer } = await bench.entered(url, 'room', 'ada', { knowsIce: true })
   expect(answer.ice).toEqual({ servers: [{ urls: ['stun:127.0.0.1:3478'] }] })
 })

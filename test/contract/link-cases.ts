@@ -169,10 +169,14 @@ export const linkCases: readonly LinkCase[] = [
     title: 'does not let control wait for bulk that was sent before',
     async run(pair) {
       const { b, ab } = await linked(pair)
-      for (let i = 0; i < 8; i += 1) ab.send('bulk', new Uint8Array(mebibyte))
-      ab.send('control', frameOf(10, 1))
-      await b.until('all frames', () => b.frames.length === 9)
-      const place = b.frames.findIndex((heard) => heard.lane === 'control')
+      let place = 8
+      // A busy machine can drop or delay the packet of that frame. With one queue for both lanes it is always the last.
+      for (let round = 1; round <= 4 && place >= 5; round += 1) {
+        for (let i = 0; i < 8; i += 1) ab.send('bulk', new Uint8Array(mebibyte))
+        ab.send('control', frameOf(10, 1))
+        await b.until('all frames', () => b.frames.length === 9 * round)
+        place = b.frames.slice(-9).findIndex((heard) => heard.lane === 'control')
+      }
       assert.ok(place < 5, `control came after ${place} of 8 bulk frames`)
     },
   },
@@ -194,9 +198,14 @@ export const linkCases: readonly LinkCase[] = [
     async run(pair) {
       const { b, ab } = await linked(pair)
       assert.equal(ab.buffered('bulk'), 0)
-      for (let i = 0; i < 4; i += 1) ab.send('bulk', new Uint8Array(mebibyte))
-      assert.ok(ab.buffered('bulk') > 2 * mebibyte)
-      await b.until('all frames', () => b.frames.length === 4)
+      // Node's data channel has threads of its own, which hand frames on during this loop.
+      let [sent, most] = [0, 0]
+      for (; sent < 32 && most <= 2 * mebibyte; sent += 1) {
+        ab.send('bulk', new Uint8Array(mebibyte))
+        most = Math.max(most, ab.buffered('bulk'))
+      }
+      assert.ok(most > 2 * mebibyte)
+      await b.until('all frames', () => b.frames.length === sent)
       await settle(50)
       assert.equal(ab.buffered('bulk'), 0)
       assert.equal(ab.buffered('control'), 0)

@@ -149,6 +149,14 @@ const tickets: readonly RoomMutant[] = [
     cites: ['U6'],
     tests: { files: ['src/guests/several-ends.test.ts'], title: 'not heard of' },
   },
+  {
+    name: 'a revocation resolves in a draft',
+    file: 'guests/member/access.ts',
+    find: 'if (!peer.mailbox) return undefined',
+    replace: 'if (peer) return undefined',
+    cites: ['U6'],
+    tests: { files: ['src/guests/offline-ends.test.ts'], title: '[U6]' },
+  },
 ]
 
 const data: readonly RoomMutant[] = [
@@ -202,7 +210,7 @@ const data: readonly RoomMutant[] = [
   },
   {
     name: 'a saved action loses its highest bytes',
-    file: 'reducer/page/saved.ts',
+    file: 'shared/base64.ts',
     find: 'String.fromCharCode(byte)',
     replace: 'String.fromCharCode(byte % 255)',
     cites: ['G2'],
@@ -239,6 +247,30 @@ const data: readonly RoomMutant[] = [
     replace: 'voters.length > 1',
     cites: ['N12'],
     tests: { files: ['test/scenario/reopen.test.ts'], title: 'while the other holds' },
+  },
+  {
+    name: "a merge takes the value under an edit's last write for its base",
+    file: 'host/carry/edit-bases.ts',
+    find: 'hasIndex(note.writer, note.revision) || (before && has(before, before.last))',
+    replace: 'true',
+    cites: ['N13'],
+    tests: { files: ['src/forms/merging.test.ts'], title: 'in a later page without the form' },
+  },
+  {
+    name: 'a form merges an overlap without a question',
+    file: 'app/merging/merging.ts',
+    find: '!current || overlaps > 0 || !isSure',
+    replace: '!current || !isSure',
+    cites: ['N13'],
+    tests: { files: ['src/forms/merging.test.ts'], title: 'inside a field of one line' },
+  },
+  {
+    name: 'a ballot waits for good for a voter who has gone',
+    file: 'machine/ballot/absence.ts',
+    find: "else voter.absence = 'gone'",
+    replace: 'else delete voter.absence',
+    cites: ['S25'],
+    tests: { files: ['src/app/rounds.test.ts'], title: 'S25' },
   },
 ]
 

@@ -1,6 +1,7 @@
 /** All lists of planted bugs, in one form. */
 import { accessMutants } from './access-mutants.js'
 import { copyMutants } from './copy-mutants.js'
+import { firstVisitMutants } from './first-visit-mutants.js'
 import { guestGameMutants } from './guest-game-mutants.js'
 import { lastingMutants } from './lasting-mutants.js'
 import { mailboxMutants } from './mailbox-mutants.js'
@@ -11,6 +12,7 @@ import { previewMutants } from './preview-mutants.js'
 import { reducerMutants } from './reducer-mutants.js'
 import { type RoomMutant, roomMutants } from './room-mutants.js'
 import { ruleMutants } from './rule-mutants.js'
+import { storedMutants } from './stored-mutants.js'
 import { viewMutants } from './view-mutants.js'
 
 /** The lists by the names that `--of` takes. */
@@ -27,5 +29,7 @@ export const lists: Readonly<Record<string, readonly RoomMutant[]>> = {
   copy: copyMutants,
   mailbox: mailboxMutants,
   preview: previewMutants,
+  stored: storedMutants,
+  'first-visit': firstVisitMutants,
   rule: ruleMutants,
 }

@@ -27,12 +27,28 @@ export const mailboxServerMutants: readonly RoomMutant[] = [
     tests: { files: ['src/signaling/mailbox/directory.test.ts'], title: 'no listing' },
   },
   {
+    name: 'a first list shows the box of a kept room',
+    file: 'signaling/server/server.ts',
+    find: '!memory.isKept(room)',
+    replace: 'true',
+    cites: ['X16'],
+    tests: { files: ['src/mailbox/storage/first-list.test.ts'], title: 'that a keeper has' },
+  },
+  {
     name: 'a box does not belong to its room',
     file: 'signaling/mailbox/handler.ts',
     find: 'prefixOf(head.room, sha256)',
     replace: "prefixOf('', sha256)",
     cites: ['X5'],
     tests: { files: ['src/signaling/mailbox/mailboxes.test.ts'], title: 'another room' },
+  },
+  {
+    name: 'unfinished uploads take any memory',
+    file: 'signaling/mailbox/transfers.ts',
+    find: 'if (excess > 0) drop()',
+    replace: 'void drop',
+    cites: ['X5'],
+    tests: { files: ['src/signaling/mailbox/pieces.test.ts'], title: 'within transferBytes' },
   },
   {
     name: 'a torn copy is stored',

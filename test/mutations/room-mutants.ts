@@ -169,7 +169,7 @@ const semaphores: readonly RoomMutant[] = [
   {
     ...pageRequests,
     name: 'a verdict that this host has missed is asked for again, and counts for the next one',
-    find: "if (request.kind === 'verdict' && !isSeen && !request.arrival?.isVote) {",
+    find: "if (request.kind === 'verdict' && !isSeen && !isRepeatable) {",
     replace: "if (request.kind === 'verdict' && !request.number && !isSeen) {",
     cites: ['API'],
   },
@@ -1675,7 +1675,7 @@ const founding: readonly RoomMutant[] = [
   {
     ...recovery,
     name: 'a room is recovered although a peer is in touch with its quorum',
-    find: 'if ((raft.hasQuorum && raft.leader !== from) || !this.#lineage()',
+    find: 'if (this.#hearsLeaderOtherThan(from) || !this.#lineage()',
     replace: 'if (!this.#lineage()',
     cites: ['N3'],
   },

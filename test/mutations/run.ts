@@ -3,13 +3,12 @@
  * The core's own tests, or those that the mutant names, have to see it: `*.test.ts` by Vitest, `*.spec.ts` by Playwright in a real browser.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { readOptions } from '../../scripts/command-line.js'
-import { copyTree } from '../../src/command/trees.js'
 import { onlyInAllFiles } from '../parts.js'
 import { isHarmful } from './harm.js'
 import { lists } from './lists.js'
@@ -41,6 +40,7 @@ const usage = `npm run mutations                    all of them
 npm run mutations -- --only vote     those whose name contains "vote"; may be repeated
 npm run mutations -- --rule M3,M4    those that violate one of these rules
 npm run mutations -- --of room       those of one list: ${Object.keys(lists).join(', ')}
+npm run mutations -- --tenth 3       each tenth, from that one on; 3 and 13 choose the same
 npm run mutations -- --stale         plants nothing, and lists those that no longer fit the sources (in a second)`
 
 const { values } = readOptions({
@@ -49,23 +49,26 @@ const { values } = readOptions({
     only: { type: 'string', multiple: true, default: [''] },
     rule: { type: 'string' },
     of: { type: 'string' },
+    tenth: { type: 'string' },
     stale: { type: 'boolean', default: false },
   },
 })
 const root = fileURLToPath(new URL('../..', import.meta.url))
-// Below node_modules, because that is where Node looks for packages; with the process id, because two may run at once.
-const copy = join(root, `node_modules/.cache/comity/mutations.${process.pid}`)
+// Outside node_modules, where Node and Playwright run no TypeScript; with the process id, because two may run at once.
+const copy = join(realpathSync(tmpdir()), `comity-mutations.${process.pid}`)
 /** What the copy has: the tests that run in it, and all that they import. */
-const copied = ['src', 'scripts', 'test', 'bench', 'demo', 'docs', 'examples', 'package.json', 'tsconfig.json']
-/** The copy for browser tests. Playwright compiles nothing below node_modules. */
-const site = join(tmpdir(), `comity-mutations.${process.pid}`)
+const copied = [
+  ...['src', 'scripts', 'test', 'bench', 'demo', 'docs', 'examples'],
+  ...['package.json', 'tsconfig.json', 'tsconfig.build.json', 'playwright.config.ts', 'vite.config.ts'],
+]
 const report = join(copy, 'report.json')
 /** The tests take some ten seconds: what needs so long hangs. */
 const patienceMs = 180_000
 
-/** Nothing of the repository's own: the copy lies where Vitest neither looks for tests nor transforms by default. */
+/** One worker, which stops at the first failure. */
 const vitestConfig = `
 import { BaseSequencer } from 'vitest/node'
+import { comityWorkerSource } from './scripts/worker-bundle.js'
 
 /**
  * The tests of one rule first, then what fills their gaps, then chaos: it finds nearly everything, and says least.
@@ -81,6 +84,8 @@ class Sequencer extends BaseSequencer {
 }
 
 export default {
+  // In jsdom, Vite resolves each import, also those of the worker's sources.
+  plugins: [comityWorkerSource()],
   cacheDir: './cache',
   test: {
     include: ['{src,demo}/**/*.test.ts', 'test/{node,recipes,scenario,simulation,variables}/*.test.ts'],
@@ -92,7 +97,6 @@ export default {
     // Nothing in them outlives a test.
     isolate: false,
     sequence: { sequencer: Sequencer },
-    server: { deps: { inline: [/comity.mutations/] } },
   },
 }
 `
@@ -109,7 +113,7 @@ const catchers: string[] = []
 let child: ChildProcess | null = null
 process.on('exit', () => {
   kill(child)
-  for (const folder of [copy, site]) rmSync(folder, { recursive: true, force: true })
+  rmSync(copy, { recursive: true, force: true })
 })
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => process.exit(1))
 
@@ -118,7 +122,8 @@ process.exitCode = (await main()) ? 0 : 1
 async function main(): Promise<boolean> {
   const rules = values.rule?.split(',')
   const listed = Object.entries(lists).flatMap(([name, list]) => ((values.of ?? name) === name ? list : []))
-  const chosen = listed.filter(({ name, cites }) => {
+  const chosen = listed.filter(({ name, cites }, index) => {
+    if (values.tenth !== undefined && index % 10 !== Number(values.tenth) % 10) return false
     return values.only.some((part) => name.includes(part)) && (!rules || cites.some((id) => rules.includes(id)))
   })
   if (chosen.length === 0) {
@@ -131,9 +136,7 @@ async function main(): Promise<boolean> {
     console.log(`${stale.length} of ${chosen.length} planted bugs are stale`)
     return stale.length === 0
   }
-  mkdirSync(copy, { recursive: true })
-  for (const path of copied) copyTree(join(root, path), join(copy, path))
-  writeFileSync(join(copy, 'vitest.config.mjs'), vitestConfig)
+  layOutCopy()
   return (await judgeAll(chosen)) && stale.length === 0
 }
 
@@ -171,10 +174,7 @@ async function plant(mutant: RoomMutant): Promise<Verdict> {
   if (before === undefined || after === undefined || more.length > 0) {
     return { kind: 'error', why: `its snippet stands ${source.split(find).length - 1} times in ${file}` }
   }
-  const write = (text: string) => {
-    for (const folder of [copy, site]) if (existsSync(folder)) writeFileSync(join(folder, 'src', file), text)
-  }
-  write(before + replace + after)
+  writeFileSync(path, before + replace + after)
   try {
     const tsconfig = join(copy, 'tsconfig.mutant.json')
     writeFileSync(tsconfig, JSON.stringify(tsconfigOf(file)))
@@ -182,24 +182,23 @@ async function plant(mutant: RoomMutant): Promise<Verdict> {
     if (compiled.code !== 0) return { kind: 'error', why: `it does not compile: ${firstLineOf(compiled.output)}` }
     return await judge(mutant)
   } finally {
-    write(source)
+    writeFileSync(path, source)
   }
 }
 
 /** With packages that are links, except for what Vite keeps of its own: the repository's may be in use. */
-function layOutSite(): void {
-  if (existsSync(site)) return
-  const packages = join(site, 'node_modules')
+function layOutCopy(): void {
+  const packages = join(copy, 'node_modules')
   mkdirSync(packages, { recursive: true })
   for (const name of readdirSync(join(root, 'node_modules')))
     if (name !== '.vite' && name !== '.cache') symlinkSync(join(root, 'node_modules', name), join(packages, name))
-  const configs = ['package.json', 'tsconfig.json', 'playwright.config.ts', 'vite.config.ts']
-  for (const name of ['src', 'test', 'scripts', ...configs]) copyTree(join(root, name), join(site, name))
+  for (const path of copied) cpSync(join(root, path), join(copy, path), { recursive: true })
+  writeFileSync(join(copy, 'vitest.config.mjs'), vitestConfig)
 }
 
 /** A bug of access or lost data meets only the tests of CI. Any other meets all their settings and random runs. */
 function depthOf(mutant: RoomMutant): Record<string, string> {
-  return { COMITY_TEST: isHarmful(mutant) ? '' : 'all', COMITY_PART: '', COMITY_SEED: '1' }
+  return { COMITY_TEST: isHarmful(mutant) ? '' : 'full', COMITY_PART: '', COMITY_SEED: '1' }
 }
 
 /** What the mutant's tests say of the copy as it stands. */
@@ -221,10 +220,9 @@ async function judge(mutant: RoomMutant): Promise<Verdict> {
 }
 
 async function judgeInBrowser(file: string, depth: Record<string, string>, title = ''): Promise<Verdict> {
-  layOutSite()
   const args = ['test', file, '--grep', patternOf(title), '--max-failures', '1']
   const env = { ...depth, PLAYWRIGHT_JSON_OUTPUT_FILE: report }
-  const tested = await run('node_modules/@playwright/test/cli.js', args, { cwd: site, env })
+  const tested = await run('node_modules/@playwright/test/cli.js', args, { cwd: copy, env })
   if (tested.code === null) return { kind: 'error', why: `no end within ${patienceMs / 1000} s` }
   let suite: Suite
   try {

@@ -5,7 +5,7 @@ import { readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import process from 'node:process'
 import { readOptions } from '../../scripts/command-line.js'
-import { root } from '../../scripts/tree.js'
+import { resolveFlag, root } from '../../scripts/tree.js'
 import { prepareMachine } from './lab/machine.js'
 
 const folder = join(root, 'test/network/situations')
@@ -27,7 +27,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => i
 const failed: string[] = []
 for (const name of names.length > 0 ? names : all) {
   console.log(`\n${name}`)
-  const args = [join(root, 'scripts/run.mjs'), join(folder, `${name}.ts`)]
+  const args = [resolveFlag, join(folder, `${name}.ts`)]
   const child = spawn(process.execPath, args, { stdio: 'inherit' })
   interrupted.signal.onabort = () => child.kill()
   const [code] = await once(child, 'exit')

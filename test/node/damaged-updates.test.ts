@@ -10,11 +10,11 @@ import type { WebSocketLike } from '../../src/signaling/client/platform.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
 import { Prng } from '../../src/simulation/doubles/prng.js'
 import { ComityProvider, GuestProvider } from '../../src/yjs/index.js'
-import { isThorough } from '../thorough.js'
+import { isFull, isThorough } from '../thorough.js'
 import { type Ground, HostileGuest } from './hostile-guest.js'
 
 /** Each author sends one update a round. After these rounds little of a document's first content is left to damage. */
-const [authors, rounds, documents] = [20, 15, isThorough ? 100 : 2]
+const [authors, rounds, documents] = [20, 15, isFull ? 100 : isThorough ? 10 : 2]
 
 const until = (condition: () => boolean) => vi.waitUntil(condition, { timeout: 60_000, interval: 10 })
 /**

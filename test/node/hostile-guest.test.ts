@@ -32,6 +32,7 @@ import { createSignalingServer } from '../../src/signaling/index.js'
 import { readPacket } from '../../src/signaling/packet.js'
 import type { SignalingTransport } from '../../src/signaling/transport/transport.js'
 import { ComityProvider, GuestProvider } from '../../src/yjs/index.js'
+import { everyNth } from '../thorough.js'
 import { type Ground, HostileGuest, kinds, type Path, pieceBytes } from './hostile-guest.js'
 
 type Link = Awaited<ReturnType<HostileGuest['connect']>>
@@ -308,7 +309,7 @@ async function readBack(link: Link, name = 'notes'): Promise<unknown> {
   return decodeValue(link.all('view')[count]?.value ?? new Uint8Array())
 }
 
-describe.for(['relay', 'direct'] as const)('[U1] on the %s path', (path) => {
+describe.for(everyNth(['relay', 'direct'] as const, 2))('[U1] on the %s path', (path) => {
   it("each message of the room's wire and of a member ends the link", async () => {
     const eve = eveWith(hall.tickets.author)
     const cases = [...(await wireFrames()), ...(await messagesOf({ ...memberMessages, ...answers, hello }))]

@@ -19,6 +19,7 @@ import { randomText } from '../../src/shared/random-text.js'
 import { encodeValue } from '../../src/shared/value.js'
 import type { WebSocketLike } from '../../src/signaling/client/platform.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
+import { isThorough } from '../thorough.js'
 import { allCards, type Cards, type Move, rules, type View, view } from './hostile-cards.js'
 import { type Ground, HostileGuest } from './hostile-guest.js'
 
@@ -257,7 +258,7 @@ it('[U13] a message that is too large or has a wrong field ends the link', async
   expect(await deal.state()).toEqual(deal.dealt)
 })
 
-it('[U13] several links of one user share its rate of actions, and Ann plays meanwhile', async () => {
+it.runIf(isThorough)('[U13] several links of one user share its rate of actions, and Ann plays meanwhile', async () => {
   const links = await Promise.all(Array.from({ length: 6 }, () => sit('eve')))
   const began = performance.now()
   const flood = links.map(async ({ act }, i) => {

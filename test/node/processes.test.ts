@@ -9,7 +9,7 @@ import { buildProgram, type Program } from '../../src/command/test-program.js'
 import { join, type NodeJoinOptions } from '../../src/node/index.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
-import { isThorough } from '../thorough.js'
+import { isFull, isThorough } from '../thorough.js'
 
 const entry = new URL('./peer.ts', import.meta.url)
 let program: Program
@@ -92,7 +92,7 @@ it('[S11] counts the try of a process that exits with a task, unless it has awai
   expect(tries).toEqual([1, 1, 1, 2])
 })
 
-const kills = isThorough ? 100 : 5
+const kills = isFull ? 100 : isThorough ? 20 : 5
 
 it(`loses no acknowledged write in ${kills} kills at random moments`, { timeout: kills * 30_000 }, async () => {
   const directory = temporaryPath()

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import type { BrowserContext, Locator, Page } from '@playwright/test'
 import { it } from 'vitest'
+import { everyNth, isThorough } from '../thorough.js'
 import { expect as patient } from '../tools/desk.js'
 import { statusOf } from './bar.js'
 import { type Layout, layoutsApp } from './layouts.js'
@@ -59,7 +60,9 @@ const floats: Partial<Record<Layout, boolean>> = {
   ...{ canvas: true, header: true, shell: true, columns: true, grid: true },
 }
 
-it.each(Object.entries(floats))('the bar and the app can both be used in the layout %s', async (layout, isFloating) => {
+const layouts = everyNth(Object.entries(floats), 2)
+
+it.each(layouts)('the bar and the app can both be used in the layout %s', async (layout, isFloating) => {
   const page = await visit(`?layout=${layout}`)
   await reaches(page.getByLabel('Your name'))
   await enterAs(page, 'Ann')
@@ -107,42 +110,48 @@ it('opens whole panels from a header with a filter, in a browser without a top l
   await reaches(button(page, 'First'))
 })
 
-it('asks below a heading, waits with a question for a modal dialog and for fullscreen, and is not printed', async () => {
-  const ann = await visit('')
-  await reaches(ann.getByLabel('Your name'))
-  const [heading, asking] = [await ann.locator('h1').boundingBox(), await ann.locator('.asking').boundingBox()]
-  expect(Number(heading?.y) + Number(heading?.height)).toBeLessThan(Number(asking?.y))
-  await enterAs(ann, 'Ann')
-  for (const name of ['Menu', 'Change name']) await button(ann, name).click()
-  await ann.keyboard.press('Escape')
-  await expect(ann.getByLabel('Your name')).toBeHidden()
+it.runIf(isThorough)(
+  'asks below a heading, waits with a question for a modal dialog and for fullscreen, and is not printed',
+  async () => {
+    const ann = await visit('')
+    await reaches(ann.getByLabel('Your name'))
+    const [heading, asking] = [await ann.locator('h1').boundingBox(), await ann.locator('.asking').boundingBox()]
+    expect(Number(heading?.y) + Number(heading?.height)).toBeLessThan(Number(asking?.y))
+    await enterAs(ann, 'Ann')
+    for (const name of ['Menu', 'Change name']) await button(ann, name).click()
+    await ann.keyboard.press('Escape')
+    await expect(ann.getByLabel('Your name')).toBeHidden()
 
-  await ann.evaluate("room.variable('notes').set('Roof fine.')")
-  await expect(statusOf(ann)).toHaveText('Saved')
-  await ann.context().setOffline(true)
-  await ann.evaluate("room.variable('notes').set('Roof fine. Glass cracked.')")
-  await ann.evaluate("document.body.insertAdjacentHTML('beforeend', '<dialog><button>Delete all</button></dialog>')")
-  await ann.evaluate("document.querySelector('dialog').showModal()")
-  const ben = await visit(ann.url())
-  await enterAs(ben, 'Ben')
-  await ben.evaluate("room.variable('notes').set('Roof fine. Door broken.')")
-  await expect(statusOf(ben)).toHaveText('Saved')
-  await ann.context().setOffline(false)
-  const question = ann.getByText('Two changes collided')
-  await expect(question).toBeAttached()
-  await expect(question).toBeHidden()
-  await ann.keyboard.press('Escape')
-  await reaches(button(ann, 'Keep both'))
-  await ann.evaluate("document.querySelector('main').requestFullscreen()")
-  await expect(question).toBeHidden()
-  await ann.evaluate('document.exitFullscreen()')
-  await reaches(button(ann, 'Keep both'))
-  await ann.emulateMedia({ media: 'print' })
-  for (const part of [question, row(ann)]) await expect(part).toBeHidden()
-  await ann.emulateMedia({ media: 'screen' })
-  await button(ann, 'Keep both').click()
-  await expect.poll(() => ben.evaluate("room.variable('notes').current")).toBe('Roof fine. Door broken. Glass cracked.')
-})
+    await ann.evaluate("room.variable('notes').set('Roof fine.')")
+    await expect(statusOf(ann)).toHaveText('Saved')
+    await ann.context().setOffline(true)
+    await ann.evaluate("room.variable('notes').set('Roof fine. Glass cracked.')")
+    await ann.evaluate("document.body.insertAdjacentHTML('beforeend', '<dialog><button>Delete all</button></dialog>')")
+    await ann.evaluate("document.querySelector('dialog').showModal()")
+    const ben = await visit(ann.url())
+    await enterAs(ben, 'Ben')
+    await expect(statusOf(ben)).toHaveText('Saved')
+    await ben.evaluate("room.variable('notes').set('Roof fine. Door broken.')")
+    await expect(statusOf(ben)).toHaveText('Saved')
+    await ann.context().setOffline(false)
+    const question = ann.getByText('Two changes collided')
+    await expect(question).toBeAttached()
+    await expect(question).toBeHidden()
+    await ann.keyboard.press('Escape')
+    await reaches(button(ann, 'Keep both'))
+    await ann.evaluate("document.querySelector('main').requestFullscreen()")
+    await expect(question).toBeHidden()
+    await ann.evaluate('document.exitFullscreen()')
+    await reaches(button(ann, 'Keep both'))
+    await ann.emulateMedia({ media: 'print' })
+    for (const part of [question, row(ann)]) await expect(part).toBeHidden()
+    await ann.emulateMedia({ media: 'screen' })
+    await button(ann, 'Keep both').click()
+    await expect
+      .poll(() => ben.evaluate("room.variable('notes').current"))
+      .toBe('Roof fine. Door broken. Glass cracked.')
+  },
+)
 
 it('says in a page that has scrolled that work is only on this device, and moves nothing for it', async () => {
   const page = await visit('?layout=long')
@@ -161,6 +170,17 @@ it('says in a page that has scrolled that work is only on this device, and moves
   await page.context().setOffline(false)
   await expect(statusOf(page)).toHaveText('Saved')
   await expect(statusOf(page)).not.toBeInViewport()
+})
+
+it('says that at the upper edge at the end of a form, whose fields she can scroll out from under it', async () => {
+  const page = await visit('?layout=form')
+  await enterAs(page, 'Ann')
+  await page.evaluate('scrollTo(0, document.body.scrollHeight)')
+  await page.context().setOffline(true)
+  await page.evaluate("room.store.set('day', 1)")
+  await expect(statusOf(page)).toHaveText('Only on this device · You are offline')
+  await reaches(statusOf(page))
+  expect((await row(page).boundingBox())?.y).toBe(8)
 })
 
 it.each(['dark', 'oklch', 'gradient'])('has light text on a %s body whose text colour is on #root', async (layout) => {
@@ -213,101 +233,51 @@ it('asks before the room has loaded, and moves nothing when the names of 80 peop
   await expect.poll(() => page.evaluate('globalThis.room?.user')).toBe(await ann.evaluate('room.user'))
 })
 
-it.each(['plain', 'dark'])('shows people and a conflict, in which axe finds nothing: %s', async (layout) => {
-  const ann = await visit(`?layout=${layout}`)
-  await reaches(button(ann, 'I have a link'))
-  expect(await violationsIn(ann)).toEqual([])
-  await enterAs(ann, 'Ann Lee')
-  await ann.evaluate("room.store.set('card/k3j9x', { title: 'Milk', done: false })")
-  await expect(statusOf(ann)).toHaveText('Saved')
-  const link = ann.url()
-  const ahmad = await visit(link)
-  await enterAs(ahmad, 'أحمد 2')
-  await expect(ann.locator('[part=person]')).toHaveCount(2)
-  const color = await ann.evaluate<string>('colorOf(room.user)')
-  const rgb = color.match(/\w\w/g)?.map((part) => Number.parseInt(part, 16))
-  await expect(ann.locator('[part=person][data-initials=AL]')).toHaveCSS('background-color', `rgb(${rgb?.join(', ')})`)
-  for (const name of ['People', 'Invite', 'Menu']) {
-    await button(ann, name).click()
-    if (name === 'People') await expect(ann.getByRole('listitem')).toHaveText(['Ann Lee (you)', 'أحمد 2'])
+it.each(everyNth(['plain', 'dark'], 2, 1))(
+  'shows people and a conflict, in which axe finds nothing: %s',
+  async (layout) => {
+    const ann = await visit(`?layout=${layout}`)
+    await reaches(button(ann, 'I have a link'))
     expect(await violationsIn(ann)).toEqual([])
-  }
-  await ann.keyboard.press('Escape')
+    await enterAs(ann, 'Ann Lee')
+    await ann.evaluate("room.store.set('card/k3j9x', { title: 'Milk', done: false })")
+    await expect(statusOf(ann)).toHaveText('Saved')
+    const link = ann.url()
+    const ahmad = await visit(link)
+    await enterAs(ahmad, 'أحمد 2')
+    await expect(ann.locator('[part=person]')).toHaveCount(2)
+    const color = await ann.evaluate<string>('colorOf(room.user)')
+    const rgb = color.match(/\w\w/g)?.map((part) => Number.parseInt(part, 16))
+    await expect(ann.locator('[part=person][data-initials=AL]')).toHaveCSS(
+      'background-color',
+      `rgb(${rgb?.join(', ')})`,
+    )
+    for (const name of ['People', 'Invite', 'Menu']) {
+      await button(ann, name).click()
+      if (name === 'People') await expect(ann.getByRole('listitem')).toHaveText(['Ann Lee (you)', 'أحمد 2'])
+      expect(await violationsIn(ann)).toEqual([])
+    }
+    await ann.keyboard.press('Escape')
 
-  await ahmad.goto('about:blank')
-  await expect(ann.locator('[part=person]')).toHaveCount(1)
-  await ann.context().setOffline(true)
-  await ann.evaluate("room.store.set('card/k3j9x', { title: 'Tea', done: false })")
-  await ahmad.goto(link)
-  await expect(statusOf(ahmad)).toHaveText('Saved')
-  await ahmad.evaluate("room.store.set('card/k3j9x', { title: 'Milk', done: true })")
-  await ahmad.evaluate("room.locks.acquire('card/k3j9x').then((lock) => { globalThis.lock = lock })")
-  await ann.context().setOffline(false)
-  await expect(ann.locator('dd > div')).toHaveText(['done: true', 'title: Milk', 'done: false', 'title: Tea'])
-  expect(await violationsIn(ann)).toEqual([])
-  await button(ann, 'Later').click()
-  await expect(button(ann, 'Use the unsaved value')).toBeHidden()
-  await button(ann, 'Show').click()
-  await button(ann, 'Use the unsaved value').click()
-  await expect(ann.getByRole('alert')).toContainText('أحمد 2 is editing this right now')
-  await ahmad.evaluate('lock.release()')
-  await button(ann, 'Use the unsaved value').click()
-  await expect(statusOf(ann)).toHaveText('Saved')
-  await expect(button(ann, 'Show')).toBeHidden()
-})
-
-it("asks once about a card's move that has collided, and tells why an offline move was refused", async () => {
-  const phone = await newPhone()
-  const first = await visit('', phone)
-  await enterAs(first, 'Ann')
-  await first.evaluate("room.store.set('todo', ['milk'])")
-  await first.evaluate("globalThis.game = seat(); game.dispatch('')")
-  await expect(statusOf(first)).toHaveText('Saved')
-  const link = first.url()
-  await phone.setOffline(true)
-  await first.evaluate("room.store.transact({ then: [{ set: 'todo', value: [] }, { set: 'done', value: ['milk'] }] })")
-  await first.evaluate("void game.dispatch('Ann').catch(() => {})")
-  await expect(statusOf(first)).toContainText('An action waits')
-  await first.close()
-
-  const ben = await visit(link)
-  await enterAs(ben, 'Ben')
-  await ben.evaluate("room.store.set('todo', ['milk', 'tea'])")
-  await ben.evaluate("seat().dispatch('Ben')")
-  await expect(statusOf(ben)).toHaveText('Saved')
-  await phone.setOffline(false)
-  const ann = await visit(link, phone)
-  await expect(ann.locator('[data-comity-bar] h3')).toHaveCount(2)
-  await button(ann, 'Use the unsaved value').click()
-  const board = "Promise.all(['todo', 'done'].map(async (key) => (await room.store.get(key))?.value))"
-  await expect.poll(() => ben.evaluate(board)).toEqual([[], ['milk']])
-  await expect(button(ann, 'Use the unsaved value')).toBeHidden()
-  await ann.evaluate('void (globalThis.game = seat())')
-  await expect(ann.getByRole('alert')).toContainText(/A move did not count.*Ben has the seat/)
-  expect(await ann.evaluate('game.dropped')).toMatchObject([{ reason: 'refused', message: 'Ben has the seat' }])
-})
-
-it('imports the names of a backup into a new room, and asks before it removes the old one', async () => {
-  const ben = await visit('')
-  await enterAs(ben, 'Ben')
-  const [link, user] = [ben.url(), await ben.evaluate('room.user')]
-  const ann = await visit(link)
-  await enterAs(ann, 'Ann')
-  const backup = await ann.evaluate('room.export().then((bytes) => [...bytes])')
-  await expect(statusOf(ann)).toHaveText('Saved')
-  for (const name of ['Menu', 'New room']) await button(ann, name).click()
-  await expect(button(ann, 'I have a link')).toBeVisible()
-  await enterAs(ann, 'Ann')
-  await ann.evaluate(`room.import(Uint8Array.from(${JSON.stringify(backup)}))`)
-  const again = await visit(ann.url())
-  await button(again, 'I am Ben').click()
-  await expect.poll(() => again.evaluate('globalThis.room?.user')).toBe(user)
-
-  await ann.context().grantPermissions(['clipboard-read', 'clipboard-write'])
-  for (const name of ['Menu', 'Remove', 'Copy the link']) await button(ann, name).last().click()
-  await expect(ann.getByRole('alert')).toContainText(/only its link opens it again.*The link is copied/)
-  expect(await ann.evaluate('navigator.clipboard.readText()')).toBe(link)
-  await expect(ann.getByRole('listitem')).toHaveCount(2)
-  await button(ann, 'Remove anyway').click()
-  await expect(ann.getByRole('listitem')).toHaveCount(1)
-})
+    await ahmad.goto('about:blank')
+    await expect(ann.locator('[part=person]')).toHaveCount(1)
+    await ann.context().setOffline(true)
+    await ann.evaluate("room.store.set('card/k3j9x', { title: 'Tea', done: false })")
+    await ahmad.goto(link)
+    await expect(statusOf(ahmad)).toHaveText('Saved')
+    await ahmad.evaluate("room.store.set('card/k3j9x', { title: 'Milk', done: true })")
+    await ahmad.evaluate("room.locks.acquire('card/k3j9x').then((lock) => { globalThis.lock = lock })")
+    await ann.context().setOffline(false)
+    await expect(ann.locator('dd > div')).toHaveText(['done: true', 'title: Milk', 'done: false', 'title: Tea'])
+    expect(await violationsIn(ann)).toEqual([])
+    await button(ann, 'Later').click()
+    await expect(button(ann, 'Use the unsaved value')).toBeHidden()
+    await button(ann, 'Show').click()
+    await button(ann, 'Use the unsaved value').click()
+    await expect(ann.getByRole('alert')).toContainText('أحمد 2 is editing this right now')
+    await ahmad.evaluate('lock.release()')
+    await button(ann, 'Use the unsaved value').click()
+    await expect(statusOf(ann)).toHaveText('Saved')
+    await expect(button(ann, 'Show')).toBeHidden()
+  },
+)

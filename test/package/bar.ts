@@ -17,8 +17,3 @@ export async function openVersions(page: Page): Promise<void> {
   await page.getByRole('button', { name: 'Menu', exact: true }).click()
   await page.getByRole('button', { name: 'Earlier versions' }).click()
 }
-
-/** Presses "Restore" at the oldest version of the open list. The bar then asks its question. */
-export function askToRestore(page: Page): Promise<void> {
-  return page.getByRole('listitem').last().getByRole('button', { name: 'Restore', exact: true }).click()
-}

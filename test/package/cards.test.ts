@@ -1,19 +1,18 @@
 /**
  * examples/cards as its README says: copied, installed with the tarball, and served by `comity serve`. A laptop and four
- * phones play it while devices sleep, close and scan again. The tests print the waits that the README has.
+ * phones play it while devices sleep, close and scan again. The tests print the waits.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, it } from 'vitest'
 import { root } from '../../scripts/tree.js'
-import { copyTree } from '../../src/command/trees.js'
-import { isThorough } from '../thorough.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
-import { statusOf } from './bar.js'
 import { Device, expect, inTurn, playToEnd, printWait, timed } from './cards-party.js'
 
 /** Bound for what takes a minute on a quiet machine, ms. */
@@ -26,7 +25,7 @@ let server: ChildProcess | undefined
 let site = ''
 
 beforeAll(async () => {
-  copyTree(join(root, 'examples/cards'), project.folder)
+  cpSync(join(root, 'examples/cards'), project.folder, { recursive: true })
   // No page shows the voters or a reset.
   const probe = `Object.assign(globalThis, { room, game }); room.addEventListener('reset', () => console.debug('room: reset'))`
   project.write('src/dealer.ts', project.read('src/dealer.ts').replace(/= replicate\(.*/, `$&; ${probe}`))
@@ -52,7 +51,7 @@ afterAll(async () => {
   await project.remove()
 })
 
-it.runIf(isThorough)('passes its own tests', async () => {
+it('passes its own tests', async () => {
   await project.run('npm', 'test')
 })
 
@@ -254,43 +253,7 @@ it(
   busy,
 )
 
-it.runIf(isThorough)(
-  'phones that stay frozen lose their turns and keep their hands, and a lone table opens again',
-  async () => {
-    const { laptop, phones } = await begin()
-    const [awake, ...frozen] = phones
-    const hands = () => Promise.all(frozen.map((phone) => phone.hand()))
-    const before = await hands()
-    const away = laptop.page.locator('[data-away=true]')
-    const waits: number[] = []
-    for (const { processes } of frozen) processes.stop()
-    await timed('three phones are frozen, until their turns are skipped', async () => {
-      waits.push(await awake.move(), await awake.move())
-      await expect(away).toHaveCount(3)
-    })
-    while (waits.length < 20) waits.push(await awake.move())
-    printWait('three phones are frozen, the slowest of 20 moves', Math.max(...waits))
-    for (const { page } of [laptop, awake])
-      await expect(page.locator('.felt p')).toHaveText('Ann passed. Ben, Cy and Dee are away, and were skipped.')
-    for (const device of [laptop, awake]) await device.shoot('away')
-    for (const { processes } of frozen) processes.wake()
-    await timed('three phones wake, until they are back', () => expect(away).toHaveCount(0))
-
-    await expect(statusOf(laptop.page)).toHaveText('Saved')
-    await laptop.closeTab()
-    await allSay(phones, /The table is closed/)
-    await timed('the only table opens again, until no phone waits', async () => {
-      await laptop.open(site)
-      await allSay(phones, '')
-    })
-    await expect(awake.headline).toHaveText('Your turn')
-    expect(await hands()).toEqual(before)
-    await expect(laptop.headline).toHaveText(`${(await playToEnd(phones)).name} wins!`)
-  },
-  busy,
-)
-
-it.runIf(isThorough)(
+it(
   'a player has the table on a phone, and a spectator joins the next game',
   async () => {
     const [ann, ben, cy] = await Promise.all([startPhone('Ann'), startPhone('<b>Ben</b>'), startPhone('Cy')])

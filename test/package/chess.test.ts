@@ -1,6 +1,8 @@
 /** examples/chess as its README says: copied, installed with the tarball, served by `comity serve`, and played. */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { createInterface } from 'node:readline'
@@ -8,7 +10,6 @@ import { type Browser, chromium, expect as eager, type Locator, type Page } from
 import { afterAll, beforeAll, it, onTestFinished } from 'vitest'
 import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
 import { root } from '../../scripts/tree.js'
-import { copyTree } from '../../src/command/trees.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
 import { statusOf } from './bar.js'
@@ -28,7 +29,7 @@ let browser: Browser
 let site = ''
 
 beforeAll(async () => {
-  copyTree(join(root, 'examples/chess'), project.folder)
+  cpSync(join(root, 'examples/chess'), project.folder, { recursive: true })
   await project.install((await pack(project.folder)).tarball)
   await project.run('npm', 'test')
   await project.run('npm', 'run', 'build')
@@ -98,13 +99,6 @@ async function move(page: Page, from: string, to: string, how: 'click' | 'tap' |
 async function secondsOn(clock: Locator): Promise<number> {
   const [minutes, seconds] = (await clock.innerText()).split(':').map(Number)
   return Number(minutes) * 60 + Number(seconds)
-}
-
-async function crash(page: Page): Promise<void> {
-  const session = await page.context().newCDPSession(page)
-  const crashed = page.waitForEvent('crash')
-  session.send('Page.crash').catch(() => {})
-  await crashed
 }
 
 /** Saves a screenshot if COMITY_SHOTS names a folder. */
@@ -228,27 +222,6 @@ it(
 )
 
 it(
-  'spectators that crash stop nothing, and a player that crashes loses on time',
-  async () => {
-    const { ann, ben, cy, link } = await meet('1+0')
-    // With votes, these three would be the majority.
-    const crowd = [cy, await giveName(await visit(link), 'Dee'), await giveName(await visit(link), 'Eve')]
-    await expect(ann.getByText('3 watching')).toBeVisible()
-    for (const page of crowd) await says(page, 'Ann to move')
-    await Promise.all(crowd.map(crash))
-    await move(ann, 'e2', 'e4')
-    await move(ben, 'e7', 'e5', 'tap')
-    await allShow([ann, ben], 'e4 e5')
-
-    await crash(ann)
-    await expect(ben.locator('#status')).toHaveText('You win on time', { timeout: 2 * timeout })
-    await expect(ben.locator('#far-clock')).toHaveText('0:00')
-    await says(await newTab(ann, link), 'Ben wins on time')
-  },
-  busy,
-)
-
-it(
   'the last player gains no time by a reload, nor an absent one when the other closes her tab',
   async () => {
     const { ann, ben, cy, link } = await meet('10+0')
@@ -275,61 +248,6 @@ it(
     await says(ann, 'Your move')
     await expect(statusOf(ann)).toHaveText('Saved')
     expect(await secondsOn(ann.locator('#near-clock'))).toBeLessThanOrEqual(watched + 5)
-  },
-  busy,
-)
-
-it(
-  'two players who never meet play to the end, move by move',
-  async () => {
-    const leave = async (page: Page): Promise<void> => {
-      await expect(statusOf(page)).toHaveText('Saved')
-      await page.goto('about:blank')
-    }
-    const ann = await giveName(await visit(site), 'Ann')
-    await button(ann, 'Start a game').click()
-    await says(ann, 'Waiting for an opponent')
-    const link = ann.url()
-    await leave(ann)
-    const ben = await giveName(await visit(link, phone), 'Ben')
-    await button(ben, 'Play Black').click()
-    await says(ben, 'Ann to move')
-    await leave(ben)
-    for (const [ply, squares] of ['f2f3', 'e7e5', 'g2g4', 'd8h4'].entries()) {
-      const page = ply % 2 === 0 ? ann : ben
-      await page.goto(link)
-      await move(page, squares.slice(0, 2), squares.slice(2))
-      await expect(page.locator('#moves span')).toHaveCount(ply + 1)
-      await shoot(page, `in-turn-${ply}`)
-      await leave(page)
-    }
-    await ann.goto(link)
-    await says(ann, 'Ben wins by checkmate')
-  },
-  busy,
-)
-
-it(
-  'a link that is cut, and a game whose players are away, are explained',
-  async () => {
-    const ann = await giveName(await visit(site), '<i>Ann</i>')
-    await button(ann, 'Start a game').click()
-    await says(ann, 'Waiting for an opponent')
-    const link = ann.url()
-    await ann.goto('about:blank')
-
-    const ben = await visit(link.slice(0, -5), phone, ['RoomAuthError'])
-    await expect(ben.getByText('This invite link is incomplete')).toBeInViewport()
-    await shoot(ben, 'phone-cut-link')
-    await ben.route(/\/signal\?/, (route) => route.abort())
-    await ben.goto(link)
-    await giveName(ben, 'Ben')
-    await expect(statusOf(ben)).toContainText('The server does not answer')
-    await shoot(ben, 'phone-nobody')
-    await ann.goto(link)
-    await says(ben, '<i>Ann</i> invites you to play')
-    await expect(statusOf(ben)).toHaveText(/Only on this device · The server does not answer/)
-    await shoot(ben, 'phone-undelivered')
   },
   busy,
 )

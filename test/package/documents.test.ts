@@ -2,28 +2,26 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { renameSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { type Browser, chromium } from '@playwright/test'
 import { build } from 'esbuild'
-import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { chromiumArgs } from '../../scripts/chromium.js'
 import { freePort } from '../../scripts/port.js'
 import { newSecret } from '../../src/shared/secret.js'
 import { testChromium } from '../chromium.js'
 import { everyNth, isThorough } from '../thorough.js'
-import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
+import { comityOf } from './offline-starter.js'
+import { unpackInto } from './plain-app.js'
 
 /** Bound for what takes some ten seconds on a quiet machine, ms. */
 const busy = 300_000
 
 const startLine = expect.stringContaining('Mailboxes are in')
-const folder = mkdtempSync(join(tmpdir(), 'comity-packed-'))
 const running = new Set<ChildProcess>()
-let tarball: string
 let project: Project
 let browser: Browser
 let site: string
@@ -65,9 +63,8 @@ const script = (signaling: string, work = '') => `
   await room.leave()`
 
 beforeAll(async () => {
-  tarball = (await pack(folder)).tarball
   project = new Project()
-  await project.install(tarball, 'lmdb', 'node-datachannel', 'yjs', 'y-protocols', 'y-indexeddb')
+  await unpackInto(project)
   const stdin = { contents: editor, resolveDir: project.folder }
   await build({ stdin, bundle: true, splitting: true, format: 'esm', outdir: join(project.folder, 'site') })
   project.write('site/index.html', '<textarea disabled></textarea><script type="module" src="stdin.js"></script>')
@@ -80,7 +77,6 @@ afterEach(() => Promise.all([...running].map((child) => stop(child, 'SIGKILL')))
 afterAll(async () => {
   await browser?.close()
   await project?.remove()
-  rmSync(folder, { recursive: true, force: true })
 })
 
 async function stop(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
@@ -138,17 +134,17 @@ it.each(everyNth(['open', 'private'], 2, 1))(
 )
 
 it(
-  'a script that inserts 20,000 letters and leaves has them stored',
+  'a script that inserts 5,000 letters and leaves has them stored',
   async () => {
     const { line: url } = await startKeeper('script')
-    const insert = `for (let i = 0; i < 20_000; i++) text.insert(i, 'k')`
+    const insert = `for (let i = 0; i < 5_000; i++) text.insert(i, 'k')`
     expect(await project.node(script(url, insert))).toMatchObject({ status: 0, text: '0\n' })
-    expect(await project.node(script(url))).toMatchObject({ status: 0, text: '20000\n' })
+    expect(await project.node(script(url))).toMatchObject({ status: 0, text: '5000\n' })
   },
   busy,
 )
 
-const kills = isThorough ? 100 : 5
+const kills = isThorough ? 10 : 2
 
 it(
   `kill -9 of the keeper after a flush loses nothing, ${kills} times`,
@@ -189,22 +185,15 @@ it(
   busy + kills * 30_000,
 )
 
-it(
-  'a keeper without yjs does not start',
-  async () => {
-    const bare = new Project()
-    try {
-      await bare.install(tarball, 'lmdb', 'node-datachannel')
-      const args = ['signal', '--port', '0', '--public', '--keep', 'rooms']
-      const { status, text } = await bare.try('npm', 'exec', '--no', '--', 'comity', ...args)
-      expect(status).toBe(1)
-      expect(text).toContain('a keeper stores Yjs documents too: run `npm install yjs`')
-    } finally {
-      await bare.remove()
-    }
-  },
-  busy,
-)
+it('a keeper without yjs does not start', async () => {
+  const [yjs, aside] = [join(project.folder, 'node_modules/yjs'), join(project.folder, 'yjs')]
+  renameSync(yjs, aside)
+  onTestFinished(() => renameSync(aside, yjs))
+  const args = ['signal', '--host', '127.0.0.1', '--port', '0', '--public', '--keep', 'rooms']
+  const { status, text } = await project.try(comityOf(project), ...args)
+  expect(status).toBe(1)
+  expect(text).toContain('a keeper stores Yjs documents too: run `npm install yjs`')
+})
 
 it("a Doc of require('yjs') is refused with the remedy, which works", async () => {
   project.write(

@@ -64,11 +64,9 @@ async function append(name, more) {
   return text.toString()
 }
 Object.assign(window, { roomAddress, serveGuests, visit, room, rooms, app, append, versions: keepVersions(room), finish: () => edit.finish() })
-${bodyOf('docs/guide/backups.md', 'logOut')}
 const { forgetRoom, replaceLink, deleteRoom } = app
 window.replaceAndDelete = async () => {${bodyOf('docs/guide/private-rooms.md', 'deleteRoom')}
 return link }
-window.logOut = logOut
 `
 
 export function serveDoorApp() {
@@ -111,10 +109,10 @@ export function serveDoorApp() {
       enter,
       newBrowser: served.newBrowser,
       startBrowser: served.startBrowser,
-      /** The size of each file on the server's disk, but for its notes on use and attendance. */
+      /** The size of each file on the server's disk, but for its lock and its notes on use and attendance. */
       sizes: () =>
         readdirSync(directory, { recursive: true, encoding: 'utf8' })
-          .filter((path) => !path.endsWith('.json'))
+          .filter((path) => !path.endsWith('.json') && !path.startsWith('server.lock'))
           .map((path) => statSync(join(directory, path)))
           .flatMap((entry) => (entry.isFile() ? entry.size : [])),
       async restart(changed: { revocable: boolean }): Promise<void> {

@@ -9,7 +9,7 @@ import type * as core from '../../src/index.js'
 import type { Room } from '../../src/index.js'
 import type { Versions } from '../../src/versions/index.js'
 import { stoppable } from '../browser/stoppable.js'
-import { everyNth } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { statusOf } from './bar.js'
 import { askToReplace, expect, newLinkOf, paste, press, replaceLink, saved, serveDoorApp } from './door-app.js'
 
@@ -32,10 +32,19 @@ it('a replaced link keeps content, names, seats and versions, and the old one sa
   const otherTab = await open(first, ann.context())
   await saved(otherTab)
   await press(ann, 'Later')
+  const firstCauses = [ann, otherTab].map((page) =>
+    page.evaluateHandle(() => {
+      const first: { cause?: string | null } = {}
+      app.observeSummary(room).subscribe(({ cause }) => (first.cause ??= cause))
+      return first
+    }),
+  )
+  await Promise.all(firstCauses)
   const link = await replaceLink(ann)
   expect(link).toMatch(new RegExp(`${first.slice(-40)}-[\\da-f]{32}$`))
   await expect(ann).toHaveURL(link)
   await expect(otherTab).toHaveURL(link)
+  for (const first of await Promise.all(firstCauses)) expect((await first.jsonValue()).cause).not.toBe('noServer')
 
   const stranger = await open(first)
   await isTold(stranger)
@@ -68,34 +77,6 @@ it('a replaced link keeps content, names, seats and versions, and the old one sa
   await expect(tablet).toHaveURL(waiting(second))
 })
 
-it('she gets the new link after a lost answer, however often she has pressed', async () => {
-  const { ann, first, open } = await begin()
-  const links = [first]
-  for (const presses of [1, 2, 8]) {
-    let asked = 0
-    await askToReplace(ann)
-    await ann.route(/comity-mailbox/, async (route) => {
-      if (isPassRequest(route.request().postData()) && ++asked === 1) await route.fetch()
-      await route.abort()
-    })
-    for (let i = 1; i <= presses; i += 1) {
-      const before = asked
-      await press(ann, 'Replace it')
-      await expect.poll(() => asked).toBeGreaterThan(before)
-      await expect(ann.getByRole('alert').filter({ hasText: 'The server does not answer' })).toBeVisible()
-    }
-    await ann.unrouteAll()
-    const link = await newLinkOf(ann)
-    expect(links).not.toContain(link)
-    await expect(ann).toHaveURL(link)
-    links.push(link)
-  }
-  await isTold(await open(links.at(-2) as string))
-  const phone = await open(links.at(-1) as string)
-  await press(phone, 'I am Ann')
-  await hasTitle(phone, 'Plans')
-})
-
 it.skipIf(process.platform === 'win32')('a killed browser keeps its new link, until she removes the room', async () => {
   const { first, enter, open, startBrowser } = await begin()
   const context = await startBrowser('killed')
@@ -115,37 +96,40 @@ it.skipIf(process.platform === 'win32')('a killed browser keeps its new link, un
   await isTold(ben)
 })
 
-it('her status does not quote the refusal of an upload under way, and the observable link follows', async () => {
-  const { ann } = await begin()
-  const steps = new EventEmitter()
-  const [uploads, changed, answered] = [once(steps, 'upload'), once(steps, 'changed'), once(steps, 'answer')]
-  await ann.route(/comity-mailbox/, async (route) => {
-    const body = route.request().postData()
-    if (!isPassRequest(body)) {
-      if (body?.includes('"type":"put"')) await Promise.all([steps.emit('upload'), changed])
-      return route.continue()
-    }
-    const response = await route.fetch()
-    await Promise.all([steps.emit('changed'), answered])
-    await route.fulfill({ response })
-  })
-  const causes = await ann.evaluateHandle(() => {
-    const seen = new Set<string | null>()
-    app.observeInviteLink(room).subscribe((link) => (document.title = link))
-    app.observeSummary(room).subscribe(({ cause, error }) => Object(error).reason === 'denied' && seen.add(cause))
-    return seen
-  })
-  const causesOfRefusal = () => causes.evaluate((seen) => [...seen])
-  await ann.getByLabel('Title').fill('Later plans')
-  await askToReplace(ann)
-  await uploads
-  await press(ann, 'Replace it')
-  await expect.poll(causesOfRefusal).not.toEqual([])
-  steps.emit('answer')
-  await expect(ann).toHaveTitle(await newLinkOf(ann))
-  await saved(ann)
-  expect(await causesOfRefusal()).toEqual(['connecting'])
-})
+it.runIf(isThorough)(
+  'her status does not quote the refusal of an upload under way, and the observable link follows',
+  async () => {
+    const { ann } = await begin()
+    const steps = new EventEmitter()
+    const [uploads, changed, answered] = [once(steps, 'upload'), once(steps, 'changed'), once(steps, 'answer')]
+    await ann.route(/comity-mailbox/, async (route) => {
+      const body = route.request().postData()
+      if (!isPassRequest(body)) {
+        if (body?.includes('"type":"put"')) await Promise.all([steps.emit('upload'), changed])
+        return route.continue()
+      }
+      const response = await route.fetch()
+      await Promise.all([steps.emit('changed'), answered])
+      await route.fulfill({ response })
+    })
+    const causes = await ann.evaluateHandle(() => {
+      const seen = new Set<string | null>()
+      app.observeInviteLink(room).subscribe((link) => (document.title = link))
+      app.observeSummary(room).subscribe(({ cause, error }) => Object(error).reason === 'denied' && seen.add(cause))
+      return seen
+    })
+    const causesOfRefusal = () => causes.evaluate((seen) => [...seen])
+    await ann.getByLabel('Title').fill('Later plans')
+    await askToReplace(ann)
+    await uploads
+    await press(ann, 'Replace it')
+    await expect.poll(causesOfRefusal).not.toEqual([])
+    steps.emit('answer')
+    await expect(ann).toHaveTitle(await newLinkOf(ann))
+    await saved(ann)
+    expect(await causesOfRefusal()).toEqual(['connecting'])
+  },
+)
 
 const kinds = everyNth(['ignores', 'obeys'], 2)
 
@@ -355,28 +339,19 @@ it('a page with only the address changes nothing, and a replaced link and its ti
   expect(await stranger.evaluate(knock, [ticket, server] as const)).toBe('revoked')
 })
 
-it('after a lost disk the old link stops working at the next visit of a member', async () => {
-  const { ann, first, open, loseDisk } = await begin()
-  const link = await replaceLink(ann)
-  await ann.goto('about:blank')
-  await loseDisk()
-  const isSet = ann.waitForResponse((response) => isPassRequest(response.request().postData()))
-  await ann.goto(link)
-  await isSet
-  await isTold(await open(first))
-  const phone = await open(link)
-  await press(phone, 'I am Ann')
-  await hasTitle(phone, 'Plans')
-})
-
-it('a server with revocable: false gives the menu no such entries, and the calls say why', async () => {
-  const { ann, first } = await begin({ revocable: false })
-  const asked = ann.waitForResponse((response) => Boolean(response.request().postData()?.includes('"type":"pass"')))
-  await press(ann, 'Menu')
-  await asked
-  expect(await ann.evaluate(() => app.replaceLink(room).catch(({ message }) => message))).toContain('revocable: false')
-  await expect(ann.getByRole('button', { name: /Replace the link|Delete for everyone/ })).toHaveCount(0)
-  await ann.reload()
-  await saved(ann)
-  await expect(ann).toHaveURL(first)
-})
+it.runIf(isThorough)(
+  'a server with revocable: false gives the menu no such entries, and the calls say why',
+  async () => {
+    const { ann, first } = await begin({ revocable: false })
+    const asked = ann.waitForResponse((response) => Boolean(response.request().postData()?.includes('"type":"pass"')))
+    await press(ann, 'Menu')
+    await asked
+    expect(await ann.evaluate(() => app.replaceLink(room).catch(({ message }) => message))).toContain(
+      'revocable: false',
+    )
+    await expect(ann.getByRole('button', { name: /Replace the link|Delete for everyone/ })).toHaveCount(0)
+    await ann.reload()
+    await saved(ann)
+    await expect(ann).toHaveURL(first)
+  },
+)

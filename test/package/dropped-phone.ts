@@ -5,9 +5,8 @@ import { mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { chromium, type Page } from '@playwright/test'
-import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
+import { chromiumArgs } from '../../scripts/chromium.js'
 import { assertClosed } from '../../scripts/namespace.js'
-import { stoppable } from '../browser/stoppable.js'
 import { expect } from '../tools/desk.js'
 
 /** The address of the bridge that joins the cables. The server listens there. */
@@ -54,11 +53,9 @@ export class Phone {
   readonly #number = ++lastNumber
   readonly #program: string
   readonly #cabled: Promise<void>
-  /** Runs the command that follows it in the phone's namespace. */
-  #inside = ''
 
   /** The profile is a new folder in `parent`. The phone's processes end with the closed namespace. */
-  constructor(parent: string, program = ensureChromium().path) {
+  constructor(parent: string, program: string) {
     this.#program = program
     this.#folder = mkdtempSync(join(parent, 'phone-'))
     this.#cabled = this.#layCable()
@@ -87,36 +84,10 @@ export class Phone {
     shell(`ip link set cable${this.#number} master hub`)
   }
 
-  /** Limits the speed at which the phone sends, with a queue of 200 ms. A burst has 8 ms of it, or two packets. */
-  limitUpload(kbit: number): void {
-    shell(
-      `${this.#inside} tc qdisc replace dev eth0 root tbf rate ${kbit}kbit burst ${Math.max(3_000, kbit)} latency 200ms`,
-    )
-  }
-
-  /** The bytes that the phone has put on its cable, with those that a cut has dropped. */
-  get sentBytes(): number {
-    return JSON.parse(shell(`ip -json -statistics link show cable${this.#number}`))[0].stats64.rx.bytes
-  }
-
-  /** SIGKILL for the whole browser. */
-  async kill(): Promise<void> {
-    await (await stoppable(this.page.context())).kill()
-  }
-
-  press(name: string): Promise<void> {
-    return this.page.getByRole('button', { name }).click()
-  }
-
-  sees(text: string): Promise<void> {
-    return expect(this.page.locator('body')).toContainText(text)
-  }
-
   async #layCable(): Promise<void> {
     const holder = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec sleep infinity'])
     await once(holder.stdout, 'data')
     const [cable, inside] = [`cable${this.#number}`, `nsenter --net=/proc/${holder.pid}/ns/net`]
-    this.#inside = inside
     // The cable gets no IPv6 address. That would come late, and Chromium ends its requests when an address changes.
     shell(`ip link add ${cable} type veth peer name eth0 netns ${holder.pid}
       ip link set ${cable} master hub up

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, it } from 'vitest'
 import { freePort } from '../../scripts/port.js'
 import { blockOf, blocksOf, docPages } from '../recipes/blocks.js'
 import { nimProgram } from '../recipes/nim.js'
-import { everyNth } from '../thorough.js'
+import { isThorough } from '../thorough.js'
 import { atDesk, expect } from '../tools/desk.js'
 import { Project } from '../tools/project.js'
 import { enterAs, makePlainApp } from './plain-app.js'
@@ -36,7 +36,7 @@ const stories: Record<string, Story> = {
     await shows(b, 'Only you have the pen')
   },
   backups: (a, b) => follow(a, b, '1 written, 0 skipped', '1 written, 0 skipped'),
-  ballots: (a, b) => follow(a, b, 'accepted. Votes: 1', 'accepted. Votes: 2'),
+  ballots: (a, b) => follow(a, b, 'too few users', 'accepted. Votes: 2'),
   async barriers(a, b) {
     await shows(a, 'Waiting for a second')
     // If her two tabs passed the phase, the second person would wait in the next one.
@@ -193,9 +193,9 @@ afterAll(() => app.remove())
 it('each first sample passes the type check, and that of the page on tests passes in Vitest', async () => {
   const pages = docPages().filter((page) => page.startsWith('docs/guide/') && blocksOf(page).length > 0)
   expect(pages.map((page) => basename(page, '.md')).sort()).toEqual(
-    [...Object.keys(stories), 'router', 'testing', 'tutorial'].sort(),
+    [...Object.keys(stories), 'own-backend', 'router', 'testing', 'tutorial'].sort(),
   )
-  // `routers.test.ts` has the stories of the page on routers.
+  // `routers.test.ts` has the stories of the page on routers, and `test/browser/customers.spec.ts` those of a backend.
   for (const name of [...Object.keys(stories), 'router']) app.write(`src/sample-${name}.tsx`, sampleOf(name))
   app.write('src/readme.ts', blockOf('README.md', 'askName').text)
   app.write('src/room.test.ts', sampleOf('testing'))
@@ -204,11 +204,11 @@ it('each first sample passes the type check, and that of the page on tests passe
 })
 
 // `test/recipes` runs each of these in the simulator too.
-it('first samples work between two browsers', { timeout: 900_000 }, () =>
+it.runIf(isThorough)('first samples work between two browsers', { timeout: 900_000 }, () =>
   atDesk(app.folder, async ({ a, b, start }) => {
     const { url } = await start('run', 'dev', '--', '--host', '127.0.0.1', '--port', String(await freePort()))
     const served = async () => (await fetch(new URL('/src/main.tsx', url))).text()
-    for (const [name, story] of everyNth(Object.entries(stories), 9)) {
+    for (const [name, story] of Object.entries(stories)) {
       for (const page of [a, b]) await page.goto('about:blank')
       app.write('src/main.tsx', `${sampleOf(name)}\ndocument.title = 'sample of ${name}'\n`)
       await expect.poll(served).toContain(`sample of ${name}`)

@@ -1,7 +1,7 @@
 /** The app of `gaps.test.ts`: the README's four options, and a record of what the page sees. */
 import { build } from 'esbuild'
-import { pack } from '../tools/pack.js'
 import type { Project } from '../tools/project.js'
+import { unpackInto } from './plain-app.js'
 
 /** `enter` joins. `seen` has each line that the page logs, apart from those of the debug log. */
 const source = `
@@ -30,11 +30,11 @@ const source = `
     }
   }
 
-  async function enter(options) {
+  async function enter() {
     const secret = location.hash.slice(1) || (await createSecret('notes'))
     location.hash = secret
     const four = { secret, signaling: '/signal', mailbox: mailbox('/signal') }
-    const room = await join('notes', { ...four, debug: log, ...options })
+    const room = await join('notes', { ...four, debug: log })
     const saving = observeSaving(room)
     saving.subscribe(({ state, error }) => note('work: ' + state + (error ? ', ' + error.reason : '')))
     Object.assign(window, { room, saving })
@@ -47,17 +47,11 @@ const source = `
     window.held = lock
   }
 
-  async function timeLocalRoom() {
-    const start = performance.now()
-    await (await join('local')).store.set('key', 1)
-    return performance.now() - start
-  }
+  Object.assign(window, { enter, hold, note, seen })`
 
-  Object.assign(window, { enter, hold, note, seen, timeLocalRoom })`
-
-/** Installs the package, and builds the app into `dist`. It is one script, so a page that is offline lacks no chunk. */
+/** Builds the app into `dist`. It is one script, so a page that is offline lacks no chunk. */
 export async function buildGapApp(project: Project): Promise<void> {
-  await project.install((await pack(project.folder)).tarball, 'send', 'selfsigned', 'qr')
+  await unpackInto(project)
   project.write('notes.js', source)
   project.write('dist/index.html', '<link rel="icon" href="data:,"><script type="module" src="./notes.js"></script>')
   await build({ absWorkingDir: project.folder, entryPoints: ['notes.js'], outdir: 'dist', bundle: true, format: 'esm' })

@@ -1,6 +1,6 @@
 /** People with the app of `gap-app.ts`, each on a phone of `dropped-phone.ts`, and one trace of all their pages. */
 import { setTimeout as pass } from 'node:timers/promises'
-import type { JoinOptions, Lock, Observable, Room } from '../../src/index.js'
+import type { Lock, Observable, Room } from '../../src/index.js'
 import type { SavingStatus } from '../../src/mailbox/index.js'
 import { testChromium } from '../chromium.js'
 import { Phone } from './dropped-phone.js'
@@ -12,10 +12,8 @@ export interface App {
   readonly saving: Observable<SavingStatus>
   readonly held: Lock
   readonly seen: string[]
-  enter(options?: JoinOptions): Promise<void>
+  enter(): Promise<void>
   hold(name: string): Promise<void>
-  /** Resolves with the ms until the first write of a room among tabs: what this machine needs without any line. */
-  timeLocalRoom(): Promise<number>
   note(line: string): void
 }
 

@@ -2,11 +2,7 @@
 export type Story = Readonly<
   | { kind: 'holders'; count: number; role: Role; gaps: readonly (readonly [Gap, ms: number])[] }
   | { kind: 'lockedPhone'; role: Role }
-  | { kind: 'typedText'; role: Role }
-  | { kind: 'stalls'; count: number }
-  | { kind: 'upload'; bytes: number; kbit: number }
-  | { kind: 'dialog'; benLeaves: boolean }
-  | { kind: 'newRoom'; gap: Gap; until: 'local' | 'ready'; isWorkerSlow?: boolean }
+  | { kind: 'dialog' }
 >
 
 /** That of the page which has the gap. */

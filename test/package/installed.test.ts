@@ -38,6 +38,7 @@ it.each([
   'comity',
   'comity/app',
   'comity/forms',
+  'comity/records',
   'comity/versions',
   'comity/signaling',
   'comity/inspector',

@@ -38,6 +38,10 @@ export const layouts = {
     `<header id="place"></header><main>${buttons}${paragraphs}</main>`,
   ],
   long: ['', `<main>${buttons}${paragraphs}</main>`],
+  form: [
+    'input { display: block; width: 95%; height: 40px }',
+    `<main>${'<input aria-label="Line">'.repeat(60)}<p style="height: 540px; margin: 0">The end.</p></main>`,
+  ],
   dark: ['body { background: navy } #root { color: white }', `<div id="root"><h1>Plans</h1>${buttons}</div>`],
   oklch: ['body { background: oklch(20% 0.04 260) } #root { color: white }', `<div id="root">${buttons}</div>`],
   gradient: [

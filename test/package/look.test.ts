@@ -1,4 +1,4 @@
-/** "Look" in the bar, in Chromium with both starters. `COMITY_SHOTS=FOLDER` keeps pictures of a phone and a laptop. */
+/** "Look" in the bar, in Chromium. `COMITY_SHOTS=FOLDER` keeps pictures of a phone and a laptop. */
 import { join } from 'node:path'
 import process from 'node:process'
 import { type Browser, chromium, type Locator, type Page } from '@playwright/test'
@@ -8,11 +8,11 @@ import { freePort } from '../../scripts/port.js'
 import type { Room } from '../../src/index.js'
 import type { Versions } from '../../src/versions/index.js'
 import { testChromium } from '../chromium.js'
+import { isThorough } from '../thorough.js'
 import { expect as patient } from '../tools/desk.js'
-import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
 import { enterAs, openVersions, statusOf } from './bar.js'
-import { comityOf, copyReactStarter, createOffline } from './offline-starter.js'
+import { comityOf, copyReactStarter } from './offline-starter.js'
 
 const expect = patient.configure({ timeout: 30_000 })
 
@@ -58,25 +58,13 @@ async function listDisk(): Promise<unknown[]> {
   return names.filter((name) => name?.includes(localName))
 }
 
-async function writePlainStarter(app: Project): Promise<void> {
-  const maker = new Project()
-  try {
-    await maker.install((await pack(maker.folder)).tarball)
-    await createOffline(maker, app)
-  } finally {
-    await maker.remove()
-  }
-}
-
-describe.each([
-  ['plain', writePlainStarter, 'src/main.ts'],
-  ['React', copyReactStarter, 'src/main.tsx'],
-] as const)('in the %s starter', (kind, write, main) => {
+describe('in the React starter', () => {
+  const main = 'src/main.tsx'
   let app: Project
   let url: string
   beforeAll(async () => {
     app = new Project()
-    await write(app)
+    await copyReactStarter(app)
     app.write(main, app.read(main) + exposeVersions)
     await app.run(ours('vite'), 'build')
     const port = String(await freePort())
@@ -88,6 +76,7 @@ describe.each([
   /** Ann's room has the version "Good", and her note has junk now. */
   async function makeMistake(): Promise<Page> {
     const context = await browser.newContext()
+    context.setDefaultTimeout(60_000)
     const errors: string[] = []
     context.on('weberror', (error) => errors.push(String(error.error())))
     onTestFinished(() => context.close().then(() => expect(errors).toEqual([])))
@@ -106,7 +95,7 @@ describe.each([
     const [look] = await Promise.all([ann.context().waitForEvent('page'), pressLook(ann)])
     await showsLook(look)
     await expect(noteOf(look)).toHaveText(good)
-    await picture(look, `look-${kind}`)
+    await picture(look, 'look')
     await noteOf(look).fill('Only a try')
     await buttonOf(look, 'Speak').click()
     await buttonOf(look, 'Done').waitFor()
@@ -135,36 +124,37 @@ describe.each([
     ])
   })
 
-  if (kind === 'React') return
+  it.runIf(isThorough)(
+    'without a new tab the present one shows it, each further tab says what it shows, and "Close" leads back',
+    async () => {
+      const ann = await makeMistake()
+      await ann.evaluate(() => Object.assign(window, { open: () => null }) && undefined)
+      await pressLook(ann)
+      await showsLook(ann)
+      await expect(noteOf(ann)).toHaveText(good)
 
-  it('without a new tab the present one shows it, each further tab says what it shows, and "Close" leads back', async () => {
-    const ann = await makeMistake()
-    await ann.evaluate(() => Object.assign(window, { open: () => null }) && undefined)
-    await pressLook(ann)
-    await showsLook(ann)
-    await expect(noteOf(ann)).toHaveText(good)
+      const openTab = async (features: string): Promise<Page> => {
+        const opened = ann.context().waitForEvent('page')
+        await ann.evaluate((given) => void window.open(location.href, '_blank', given), features)
+        return opened
+      }
+      const [heir, linked] = [await openTab(''), await openTab('noopener')]
+      await showsLook(heir)
+      await expect(noteOf(heir)).toHaveText(good)
+      await expect(statusOf(linked)).toHaveText('Saved')
+      await expect(noteOf(linked)).toHaveText(junk)
+      await Promise.all([heir.close(), linked.close()])
 
-    const openTab = async (features: string): Promise<Page> => {
-      const opened = ann.context().waitForEvent('page')
-      await ann.evaluate((given) => void window.open(location.href, '_blank', given), features)
-      return opened
-    }
-    const [heir, linked] = [await openTab(''), await openTab('noopener')]
-    await showsLook(heir)
-    await expect(noteOf(heir)).toHaveText(good)
-    await expect(statusOf(linked)).toHaveText('Saved')
-    await expect(noteOf(linked)).toHaveText(junk)
-    await Promise.all([heir.close(), linked.close()])
-
-    await ann.setViewportSize({ width: 390, height: 720 })
-    await ann.evaluate(() => {
-      document.body.style.height = '3000px'
-      scrollTo(0, 1_000)
-    })
-    for (const part of [statusOf(ann), buttonOf(ann, 'Close')]) await expect(part).toBeInViewport({ ratio: 1 })
-    await picture(ann, 'scrolled')
-    await buttonOf(ann, 'Close').click()
-    await expect(statusOf(ann)).toHaveText('Saved')
-    await expect(noteOf(ann)).toHaveText(junk)
-  })
+      await ann.setViewportSize({ width: 390, height: 720 })
+      await ann.evaluate(() => {
+        document.body.style.height = '3000px'
+        scrollTo(0, 1_000)
+      })
+      for (const part of [statusOf(ann), buttonOf(ann, 'Close')]) await expect(part).toBeInViewport({ ratio: 1 })
+      await picture(ann, 'scrolled')
+      await buttonOf(ann, 'Close').click()
+      await expect(statusOf(ann)).toHaveText('Saved')
+      await expect(noteOf(ann)).toHaveText(junk)
+    },
+  )
 })

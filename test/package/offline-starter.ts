@@ -1,12 +1,11 @@
 /** The starter without a download. `test/tools/starter.ts` installs it as a user does. */
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { expect, inject } from 'vitest'
 import { withLock } from '../../scripts/lock.js'
 import { root } from '../../scripts/tree.js'
-import { copyTree } from '../../src/command/trees.js'
 import { pack } from '../tools/pack.js'
 import { Project, plainEnvironment } from '../tools/project.js'
 
@@ -31,7 +30,7 @@ export async function copyReactStarter(app: Project): Promise<void> {
     }
   })
   rmSync(app.folder, { recursive: true })
-  copyTree(original, app.folder)
+  cpSync(original, app.folder, { recursive: true })
   await addPackages(app)
 }
 

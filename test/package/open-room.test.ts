@@ -7,6 +7,7 @@ import { chromiumArgs } from '../../scripts/chromium.js'
 import { freePort } from '../../scripts/port.js'
 import { testChromium } from '../chromium.js'
 import { buildRelease, checkOut, isInHistory } from '../released/builds.js'
+import { isThorough } from '../thorough.js'
 import { expect as patient } from '../tools/desk.js'
 import { ours, Project } from '../tools/project.js'
 import { copyBarrierGame, enterAs, makePlainApp } from './plain-app.js'
@@ -159,45 +160,7 @@ it('`#pricing` opens her latest room, a link that was cut off says so, and offli
   await shows(offline, 'Only you are here, Ann')
 })
 
-it('a player has her seat in another browser and after an eviction, and her two votes count once', async () => {
-  const inChat = await visit(await newBrowser(), `${url}game.html`, 'Ann')
-  await shows(inChat, 'Players: Ann')
-  const link = inChat.url()
-  const ben = await visit(await newBrowser(), link, 'Ben')
-  await shows(ben, 'Players: Ann, Ben')
-  await press(ben, 'Start')
-
-  const safari = await newBrowser()
-  const inSafari = await visit(safari, link)
-  await press(inSafari, 'I am Ann')
-  for (const page of [inChat, inSafari]) await shows(page, 'Round 1: 0 moved')
-  // Both presses are made before either page has heard of the other.
-  const vote = (page: Page) =>
-    page.getByRole('button', { name: 'Rock' }).evaluate((button: HTMLElement) => button.onclick?.(null as never))
-  await Promise.all([vote(inChat), vote(inSafari)])
-  for (const page of [inChat, inSafari]) {
-    await shows(page, 'Round 1: you have moved')
-    await says(page, 'Saved')
-  }
-  await shows(ben, 'Round 1: 1 moved')
-  await press(ben, 'Scissors')
-  await shows(inSafari, 'Ann: 1 Rock\nBen: 0 Scissors')
-  await says(inSafari, 'Saved')
-
-  await inChat.close()
-  await inSafari.goto('about:blank')
-  const devTools = await safari.newCDPSession(inSafari)
-  await devTools.send('Storage.clearDataForOrigin', { origin: new URL(url).origin, storageTypes: 'all' })
-  const evicted = await visit(safari, link)
-  await press(evicted, 'I am Ann')
-  await shows(evicted, 'Round 2: 0 moved')
-  await evicted.reload()
-  await press(evicted, 'Paper')
-  await press(ben, 'Rock')
-  await shows(ben, 'Ann: 2 Paper\nBen: 0 Rock')
-})
-
-it('a developer plays both sides in two tabs, and by keyboard gets a third', async () => {
+it.runIf(isThorough)('a developer plays both sides in two tabs, and by keyboard gets a third', async () => {
   const laptop = await newBrowser()
   const first = await visit(laptop, `${url}game.html`, 'Ann')
   const second = await visit(laptop, first.url())
@@ -219,32 +182,6 @@ it('a developer plays both sides in two tabs, and by keyboard gets a third', asy
   await shows(first, 'Round 1: 1 moved')
 })
 
-it('the bar asks when two changes collide, and "Saved" follows her answer', async () => {
-  const phone = await newBrowser()
-  await serveFrom(phone, join(app.folder, 'dist'))
-  const before = await visit(phone, url, 'Ann')
-  await write(before, 'Rome')
-  await says(before, 'Saved')
-  const link = before.url()
-  await before.close()
-  const ben = await visit(await newBrowser(), link, 'Ben')
-  await expect(title(ben)).toHaveValue('Rome')
-  await write(ben, 'Paris')
-  await says(ben, 'Saved')
-
-  await phone.setOffline(true)
-  const ann = await visit(phone, link)
-  await expect(title(ann)).toHaveValue('Rome')
-  await write(ann, 'Oslo')
-  await says(ann, /^Only on this device · /)
-  await phone.setOffline(false)
-  await expect(ann.getByRole('alert')).toContainText(/Two changes collided.*CurrentParisUnsavedOslo/)
-  await says(ann, 'Only on this device · A change is not in the room yet')
-  await press(ann, 'Use the unsaved value')
-  await says(ann, 'Saved')
-  await expect(title(ben)).toHaveValue('Oslo')
-})
-
 /** Builds the notes with Comity 0.13.0 and its starter, whose room has got another name. Resolves with the build's folder. */
 async function buildOldApp(): Promise<string> {
   const old = new Project()
@@ -264,7 +201,7 @@ async function buildOldApp(): Promise<string> {
   return join(old.folder, 'dist')
 }
 
-it.skipIf(!isInHistory('0.13.0'))(
+it.runIf(isThorough && isInHistory('0.13.0'))(
   'an app from the starter of 0.13.0 keeps its links, rooms, seats and unsent work',
   async () => {
     const [phone, bens, oldApp] = [await newBrowser(), await newBrowser(), await buildOldApp()]

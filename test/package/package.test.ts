@@ -12,14 +12,14 @@ import { chromiumArgs } from '../../scripts/chromium.js'
 import { root } from '../../scripts/tree.js'
 import { outliveOutage } from '../browser/outage.js'
 import { testChromium } from '../chromium.js'
-import { isThorough } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { shareLock } from '../tools/main-job.js'
 import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
 import { tools } from '../tools/table.js'
 import { compileDeclared, compileLibrary, compilePage, compileServer, resolutions } from '../tools/types.js'
 import { createOffline } from './offline-starter.js'
-import { useStarter } from './starter-app.js'
+import { developStarter, publishStarter } from './starter-app.js'
 import { followTutorial } from './tutorial.js'
 
 /** Bound for what takes some ten seconds on a quiet machine, ms. */
@@ -91,6 +91,7 @@ describe('the tarball', () => {
     for (const file of [
       '@noble/ciphers/LICENSE',
       'comlink/LICENSE',
+      'diff/LICENSE',
       'fflate/LICENSE',
       'idb/LICENSE',
       'valibot/LICENSE.md',
@@ -136,14 +137,17 @@ describe('the tarball', () => {
   })
 
   it('has modules whose characters have the lines and columns of the sources', () => {
-    const bundled = /^dist\/worker\.js$|worker-source\.js$|\/(simple-peer|sha256|fflate|send|earlier-versions)\.js$/
+    const bundled =
+      /^dist\/worker\.js$|worker-source\.js$|\/(simple-peer|sha256|fflate|diff|send|earlier-versions)\.js$/
     const moved = files.filter((file) => {
       if (!file.endsWith('.js') || bundled.test(file)) return false
       const source = readFileSync(
-        join(root, file.replace(/^dist(.*?)(\.copy|\.mailbox|\.network)?\.js$/, 'src$1.ts')),
+        join(root, file.replace(/^dist(.*?)(\.copy|\.mailbox|\.network|\.refill)?\.js$/, 'src$1.ts')),
         'utf8',
       )
-      const built = consumer.read(`node_modules/comity/${file}`).replaceAll(/\.(copy|mailbox|network)\.js'/g, ".js'")
+      const built = consumer
+        .read(`node_modules/comity/${file}`)
+        .replaceAll(/\.(copy|mailbox|network|refill)\.js'/g, ".js'")
       const [builtLines, sourceLines] = [built.split('\n'), source.split('\n')]
       // Where a type was, a semicolon or a moved bracket may keep the statement's meaning.
       const isMoved = (line: string, i: number) =>
@@ -263,10 +267,12 @@ await room.locks.request('x', async (lock) => { document.title = 'token ' + lock
     await takesLock(await consumer.serve('bundled-out'))
   })
 
-  it.each([
+  const vites = [
     ['the newest Vite', () => ours('vite')],
     ['Vite 5', () => consumer.own('vite')],
-  ])(
+  ] as const
+
+  it.each(everyNth(vites, 2))(
     'loads each chunk that has failed once the server is back, in a build of %s',
     async (_, vite) => {
       consumer.write('outage/main.js', `import { join } from 'comity'\nwindow.kit = { comity: { join } }\n`)
@@ -305,9 +311,11 @@ describe('the app that comity create keeps if npm fails', { timeout: 2 * busy },
   }, busy)
   afterAll(() => app?.remove())
 
-  it('does what its README says', () => useStarter(app))
+  it('does what its README says', () => developStarter(app))
 
-  it('leads through the tutorial', () => followTutorial(app))
+  it.runIf(isThorough)('meets through Nostr relays on a static host', () => publishStarter(app))
+
+  it.runIf(isThorough)('leads through the tutorial', () => followTutorial(app))
 })
 
 describe('in Node', () => {

@@ -28,12 +28,17 @@ const compilerOptions = {
   noFallthroughCasesInSwitch: true,
 }
 
-/** Gives `app` the packed Comity, and the README's `vite.config.ts`. Its page runs `src/main.tsx`, which the test writes. */
-export async function makePlainApp(app: Project): Promise<void> {
+/** Gives `app` the packed Comity and the packages of this repository, in much less time than npm needs. */
+export async function unpackInto(app: Project): Promise<void> {
   const { tarball } = await pack(app.folder)
   mkdirSync(join(app.folder, 'node_modules/comity'), { recursive: true })
   await app.run('tar', '-xzf', tarball, '--strip-components=1', '-C', 'node_modules/comity')
   linkTools(app)
+}
+
+/** Gives `app` the packed Comity, and the README's `vite.config.ts`. Its page runs `src/main.tsx`, which the test writes. */
+export async function makePlainApp(app: Project): Promise<void> {
+  await unpackInto(app)
   app.write('package.json', JSON.stringify({ name: 'plain', private: true, type: 'module', scripts: { dev: 'vite' } }))
   app.write('tsconfig.json', JSON.stringify({ compilerOptions, include: ['src'] }))
   app.write('vite.config.ts', blockOf('README.md', 'comity/vite').text)

@@ -1,13 +1,14 @@
 /** The devices of a party that plays examples/quiz: each is a Chromium of its own, with its profile on disk. */
 import { mkdtempSync, rmSync } from 'node:fs'
-import { loadavg, tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
 import { chromium, expect as eager, type Locator, type Page } from '@playwright/test'
 import { onTestFailed, onTestFinished } from 'vitest'
 import { questions } from '../../examples/quiz/src/questions.js'
-import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
+import { chromiumArgs } from '../../scripts/chromium.js'
 import { type Stoppable, stoppable } from '../browser/stoppable.js'
+import { testChromium } from '../chromium.js'
 
 /** Bound for one step, ms: several times the longest wait on a busy machine. */
 const timeout = 60_000
@@ -43,10 +44,6 @@ const reportSights = `{
   }).observe(document, { subtree: true, childList: true, characterData: true, attributeFilter: ['class'] })
 }`
 
-const setVisibility = (state: string): string => `
-  Object.defineProperty(document, 'visibilityState', { value: '${state}', configurable: true })
-  document.dispatchEvent(new Event('visibilitychange'))`
-
 const stepOf = (question: number): string => `Question ${question + 1} of ${questions.length}`
 
 export class Device {
@@ -55,10 +52,6 @@ export class Device {
   /** The lines of its console. */
   readonly logged: { readonly at: number; readonly text: string }[] = []
   readonly errors: Error[] = []
-  /** The points that its page has confirmed, by question. */
-  readonly earned = new Map<number, number>()
-  /** The question that it has answered as it woke up. Its timer was stale, so the bonus is not known yet. */
-  answeredLate: number | null = null
   page!: Page
   #processes: Stoppable | undefined
   readonly #profile = mkdtempSync(join(tmpdir(), 'comity-quiz-'))
@@ -71,7 +64,7 @@ export class Device {
 
   /** Starts the browser with an empty page. */
   async start(): Promise<void> {
-    const options = { executablePath: ensureChromium().path, args: [...chromiumArgs], ignoreHTTPSErrors: true }
+    const options = { executablePath: testChromium(), args: [...chromiumArgs], ignoreHTTPSErrors: true }
     const context = await chromium.launchPersistentContext(this.#profile, { ...options, ...this.#kind })
     this.#processes = await stoppable(context)
     context.setDefaultTimeout(timeout)
@@ -107,22 +100,8 @@ export class Device {
     const { choices, right } = questions[question] as (typeof questions)[number]
     await this.shows(question)
     await this.press(choices[right] as string)
-    const { at, verdict } = await this.sees(
-      ({ step, verdict }) => step === stepOf(question) && /\d+ points/.test(verdict),
-    )
-    this.earned.set(question, Number(/\d+/.exec(verdict)?.[0]))
+    const { at } = await this.sees(({ step, verdict }) => step === stepOf(question) && /\d+ points/.test(verdict))
     return at
-  }
-
-  /** Chooses the right answer if the page still shows that question. Its points are expected, confirmed or not. */
-  async answerIfShown(question: number): Promise<void> {
-    const isShown = await this.page.evaluate<boolean>(`(() => {
-      const timer = document.querySelector('[role=timer]')
-      if (!timer || document.querySelector('.step span').textContent !== '${stepOf(question)}') return false
-      document.querySelectorAll('.choices button')[${questions[question]?.right}].click()
-      return true
-    })()`)
-    if (isShown) this.answeredLate = question
   }
 
   /** Resolves with the first time from `since` on at which the page has shown that question, or its solution. */
@@ -136,26 +115,6 @@ export class Device {
     const message = `${this.name} sees ${fits}`
     await expect.poll(() => this.sights.some(fits), { message, intervals: [50] }).toBe(true)
     return this.sights.find(fits) as Sight
-  }
-
-  /** The scores that the page shows, by name. */
-  async scores(): Promise<Record<string, number>> {
-    const [names, points] = await Promise.all(
-      ['span', 'b'].map((tag) => this.page.locator(`.scores ${tag}`).allTextContents()),
-    )
-    return Object.fromEntries(names?.map((name, i) => [name, Number(points?.[i])]) ?? [])
-  }
-
-  async setVisible(isVisible: boolean): Promise<void> {
-    await this.page.evaluate(setVisibility(isVisible ? 'visible' : 'hidden'))
-  }
-
-  stop(): void {
-    this.#processes?.stop()
-  }
-
-  wake(): void {
-    this.#processes?.wake()
   }
 
   async kill(): Promise<void> {
@@ -178,7 +137,6 @@ export class Device {
 /** The devices of one test. They end with it, and it fails if a page has thrown or was told `unreachable`. */
 export class Party {
   readonly devices: Device[] = []
-  link = ''
   /** The index of the present question. */
   question = -1
 
@@ -211,25 +169,6 @@ export class Party {
     return device
   }
 
-  /** The first name founds the quiz, and the others follow its link. */
-  async meet<const Names extends readonly string[]>(
-    site: string,
-    ...names: Names
-  ): Promise<{ [I in keyof Names]: Device }> {
-    const devices = await Promise.all(names.map((name) => this.add(name)))
-    for (const device of devices) {
-      await device.page.goto(this.link || site)
-      await device.shoot('opening')
-      await device.giveName()
-      await device.page.getByText('Scan to join').waitFor()
-      this.link = device.page.url()
-      await device.shoot('invited')
-      await device.enter()
-    }
-    await this.agree(devices)
-    return devices as { [I in keyof Names]: Device }
-  }
-
   /** The first of these devices asks the next question. Resolves when all of them show it, and take a tap. */
   async ask(devices: readonly Device[]): Promise<void> {
     await devices[0]?.press(this.question < 0 ? 'Start the quiz' : 'Next question')
@@ -248,31 +187,4 @@ export class Party {
   async allShow(devices: readonly Device[], what: 'question' | 'solution', since = 0): Promise<number> {
     return Math.max(...(await Promise.all(devices.map((device) => device.shows(this.question, what, since)))))
   }
-
-  /** Each of these devices shows no banner, and for each player the sum of all points that were ever confirmed. */
-  async agree(devices: readonly Device[] = this.devices): Promise<void> {
-    const sumOf = ({ earned }: Device): number => [...earned.values()].reduce((a, b) => a + b, 0)
-    for (const late of devices) {
-      if (late.answeredLate === null) continue
-      const points = async (): Promise<number> => ((await late.scores())[late.name] ?? 0) - sumOf(late)
-      await expect.poll(points, { message: `the late answer of ${late.name}` }).toBeGreaterThanOrEqual(100)
-      const worth = await points()
-      expect(worth).toBeLessThanOrEqual(200)
-      late.earned.set(late.answeredLate, worth)
-      late.answeredLate = null
-    }
-    const sums = this.devices.map((device) => [device.name, sumOf(device)])
-    for (const device of devices) {
-      await expect
-        .poll(() => device.scores(), { message: `the scores of ${device.name}` })
-        .toEqual(Object.fromEntries(sums))
-      await expect(device.page.locator('.banner')).toBeEmpty()
-    }
-  }
-}
-
-/** Prints the waits from `since` until each of these times. */
-export function printWaits(event: string, since: number, times: Readonly<Record<string, number>>): void {
-  const waits = Object.entries(times).map(([what, at]) => `${what} ${((at - since) / 1_000).toFixed(1)} s`)
-  process.stdout.write(`wait: ${event}: ${waits.join(', ')} (load ${loadavg()[0]?.toFixed(1)})\n`)
 }

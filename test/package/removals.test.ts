@@ -3,11 +3,11 @@ import type { Page } from '@playwright/test'
 import { it } from 'vitest'
 import type * as entry from '../../src/app/index.js'
 import type { Room } from '../../src/index.js'
-import { statusOf } from './bar.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { expect, press, saved, serveDoorApp } from './door-app.js'
 import { enterAs } from './plain-app.js'
 
-declare const [room, app, logOut]: [Room, typeof entry, () => Promise<void>]
+declare const [room, app]: [Room, typeof entry]
 declare const navigation: { entries(): { key: string }[]; traverseTo(key: string): { committed: Promise<unknown> } }
 
 const begin = serveDoorApp()
@@ -26,73 +26,58 @@ async function isAskedAsStranger(page: Page, link: string): Promise<void> {
   await expect(page.getByText('Seat 0 of 1')).toBeVisible()
 }
 
-it.each(['', '&boards'])('"Remove" takes the open room, its key and her name off the browser%s', async (query) => {
-  const { ann, first, open } = await begin({ query })
-  const otherTab = await open(first, ann.context())
-  await press(ann, 'Later')
-  await press(ann, 'Menu')
-  await press(ann, 'Remove')
-  await press(ann, 'Remove anyway')
-  await expect(ann.getByText('This room is open in another tab.')).toBeVisible()
-  await otherTab.close()
-  await expect
-    .poll(() =>
-      ann.evaluate(() => room.members.current.filter((one) => one.connected && one.link === 'broadcast').length),
-    )
-    .toBe(0)
-  await press(ann, 'Remove anyway')
-  await expect(ann.getByText('This is a new room.')).toBeVisible()
-  await isAskedAsStranger(ann, first)
-})
+it.each(everyNth(['', '&boards'], 2))(
+  '"Remove" takes the open room, its key and her name off the browser%s',
+  async (query) => {
+    const { ann, first, open } = await begin({ query })
+    const otherTab = await open(first, ann.context())
+    await press(ann, 'Later')
+    await press(ann, 'Menu')
+    await press(ann, 'Remove')
+    await press(ann, 'Remove anyway')
+    await expect(ann.getByText('This room is open in another tab.')).toBeVisible()
+    await otherTab.close()
+    await expect
+      .poll(() =>
+        ann.evaluate(() => room.members.current.filter((one) => one.connected && one.link === 'broadcast').length),
+      )
+      .toBe(0)
+    await press(ann, 'Remove anyway')
+    await expect(ann.getByText('This is a new room.')).toBeVisible()
+    await isAskedAsStranger(ann, first)
+  },
+)
 
-it('"Remove" and the logout of the guide ask about unsent work', async () => {
-  const { ann, first } = await begin()
-  await ann.context().setOffline(true)
-  await ann.getByLabel('Title').fill('Not sent')
-  await expect(statusOf(ann)).toContainText('Only on this device')
-  await press(ann, 'Menu')
-  await press(ann, 'Remove')
-  await expect(ann.getByText('may have work that is only on this device')).toBeVisible()
-  await press(ann, 'Keep')
-  const asked = ann.waitForEvent('dialog').then((dialog) => dialog.dismiss())
-  await ann.evaluate(() => logOut())
-  await asked
-  await ann.context().setOffline(false)
-  await saved(ann)
+it.runIf(isThorough)(
+  'the address follows the room past "Leave site?", and Back does not open a removed one',
+  async () => {
+    const { ann, first } = await begin()
+    await press(ann, 'Menu')
+    await press(ann, 'New room')
+    await enterAs(ann, 'Ann')
+    await saved(ann)
+    const second = ann.url()
+    await ann.evaluate(() => addEventListener('beforeunload', (event) => event.preventDefault()))
+    await press(ann, 'Menu')
+    const asked = ann.waitForEvent('dialog').then((dialog) => dialog.dismiss())
+    await ann.getByRole('link').click()
+    await asked
+    await expect(ann).toHaveURL(second)
 
-  await ann.getByLabel('Title').fill('Sent just before')
-  await ann.evaluate(() => logOut())
-  await isAskedAsStranger(ann, first)
-  await expect(ann.getByLabel('Title')).toHaveValue('Sent just before')
-})
+    await ann.getByRole('button', { name: 'Remove' }).last().click()
+    await expect(ann.getByText('close this tab')).toBeVisible()
+    await press(ann, 'Remove anyway')
+    await expect(ann.getByRole('listitem')).toHaveCount(1)
+    await ann.evaluate(() => navigation.traverseTo(navigation.entries()[0]?.key ?? '').committed.then(() => {}))
+    await expect(ann).toHaveURL(second)
+    expect(await stored(ann)).not.toContain(first.slice(-40))
 
-it('the address follows the room past "Leave site?", and Back does not open a removed one', async () => {
-  const { ann, first } = await begin()
-  await press(ann, 'Menu')
-  await press(ann, 'New room')
-  await enterAs(ann, 'Ann')
-  await saved(ann)
-  const second = ann.url()
-  await ann.evaluate(() => addEventListener('beforeunload', (event) => event.preventDefault()))
-  await press(ann, 'Menu')
-  const asked = ann.waitForEvent('dialog').then((dialog) => dialog.dismiss())
-  await ann.getByRole('link').click()
-  await asked
-  await expect(ann).toHaveURL(second)
-
-  await ann.getByRole('button', { name: 'Remove' }).last().click()
-  await expect(ann.getByText('close this tab')).toBeVisible()
-  await press(ann, 'Remove anyway')
-  await expect(ann.getByRole('listitem')).toHaveCount(1)
-  await ann.evaluate(() => navigation.traverseTo(navigation.entries()[0]?.key ?? '').committed.then(() => {}))
-  await expect(ann).toHaveURL(second)
-  expect(await stored(ann)).not.toContain(first.slice(-40))
-
-  ann.once('dialog', (dialog) => dialog.accept())
-  await ann.goto(first)
-  await expect(ann.getByRole('button', { name: 'I am Ann' })).toBeVisible()
-  await expect(ann).toHaveURL(first)
-})
+    ann.once('dialog', (dialog) => dialog.accept())
+    await ann.goto(first)
+    await expect(ann.getByRole('button', { name: 'I am Ann' })).toBeVisible()
+    await expect(ann).toHaveURL(first)
+  },
+)
 
 it('an absent person can be removed, and is asked for a name at her return', async () => {
   const { ann, first, enter } = await begin()

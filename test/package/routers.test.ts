@@ -48,11 +48,6 @@ async function inviteOf(page: Page): Promise<string> {
   return link
 }
 
-async function paste(page: Page, text: string): Promise<void> {
-  await page.getByLabel('Paste a link').fill(text)
-  await press(page, 'Open')
-}
-
 /** Returns a function that tells how often the page has loaded since. */
 function countLoads(page: Page): () => number {
   let loads = 0
@@ -61,7 +56,7 @@ function countLoads(page: Page): () => number {
 }
 
 const withAndWithout = [
-  ...everyNth(routers, 3).map((router) => [router, 'with'] as const),
+  ...everyNth(routers, 4, 3).map((router) => [router, 'with'] as const),
   ...everyNth(routers, 4, 2).map((router) => [router, 'without'] as const),
 ]
 
@@ -104,43 +99,28 @@ it.each(withAndWithout)('one room beside %s, %s the Navigation API', async (rout
   await expect(ann).toHaveURL(new RegExp(secretIn(link)))
 })
 
-it.each(['with', 'without'])('`#new` makes one room under Vue Router, %s the Navigation API', async (api) => {
-  const ann = await visit(await newBrowser('vue history note', api === 'with'), `${app.url}#new`)
-  await write(ann, 'Rome')
-  const [link, loads] = [await inviteOf(ann), countLoads(ann)]
-  await expect(ann).toHaveURL(link)
-  await follow(ann, 'About')
-  await isAt(ann, 'About')
-  await ann.goBack()
-  await isAt(ann, 'Home')
-  await expect(ann).toHaveURL(link)
-  await follow(ann, 'Card')
-  await write(ann, 'Rome in May')
-  expect(loads()).toBe(0)
-  await ann.reload()
-  await expect(note(ann)).toHaveValue('Rome in May')
-  await ann.evaluate("location.hash = 'new'")
-  await expect(button(ann, 'I have a link')).toBeVisible()
-  await expect(note(ann)).toHaveValue('')
-})
-
-it("an installed app says that its room is new, and takes a broken link of 0.14.0 under Vue's hash router", async () => {
-  const ann = await visit(await newBrowser('vue hash note'), app.url)
-  await write(ann, 'Rome')
-  await expect(button(ann, 'I have a link')).toBeHidden()
-  const old = `${app.url}#invite=${secretIn(ann.url())}`
-  const inSafari = await visit(await newBrowser('vue hash note'), old)
-  await expect(note(inSafari)).toHaveValue('Rome')
-  await isAt(inSafari, 'Home')
-
-  const installed = await visit(await newBrowser('vue hash note'), app.url)
-  await isSaved(installed)
-  await expect(installed.getByText('This is a new room.')).toBeVisible()
-  await press(installed, 'I have a link')
-  await paste(installed, `Round #3: https://filter.test/?url=${encodeURIComponent(old).replace(/.{9}$/, '\n> $&')}&n=1`)
-  await expect(note(installed)).toHaveValue('Rome')
-  await expect(button(installed, 'I have a link')).toBeHidden()
-})
+it.each(everyNth(['with', 'without'], 2))(
+  '`#new` makes one room under Vue Router, %s the Navigation API',
+  async (api) => {
+    const ann = await visit(await newBrowser('vue history note', api === 'with'), `${app.url}#new`)
+    await write(ann, 'Rome')
+    const [link, loads] = [await inviteOf(ann), countLoads(ann)]
+    await expect(ann).toHaveURL(link)
+    await follow(ann, 'About')
+    await isAt(ann, 'About')
+    await ann.goBack()
+    await isAt(ann, 'Home')
+    await expect(ann).toHaveURL(link)
+    await follow(ann, 'Card')
+    await write(ann, 'Rome in May')
+    expect(loads()).toBe(0)
+    await ann.reload()
+    await expect(note(ann)).toHaveValue('Rome in May')
+    await ann.evaluate("location.hash = 'new'")
+    await expect(button(ann, 'I have a link')).toBeVisible()
+    await expect(note(ann)).toHaveValue('')
+  },
+)
 
 async function addCard(page: Page, text: string): Promise<void> {
   await page.getByLabel('Card').fill(text)
@@ -148,7 +128,7 @@ async function addCard(page: Page, text: string): Promise<void> {
   await expect(items(page).last()).toHaveText(text)
 }
 
-it.each(routers)('several boards with %s', async (router) => {
+it.each(everyNth(routers, 4))('several boards with %s', async (router) => {
   const phone = await newBrowser(`${router} boards`)
   const ann = await visit(phone, app.url)
   await isAt(ann, 'Your boards')

@@ -12,8 +12,9 @@ import { type Browser, chromium, expect as expectPage, type Page } from '@playwr
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { chromiumArgs } from '../../scripts/chromium.js'
 import { freePort } from '../../scripts/port.js'
-import { root } from '../../scripts/tree.js'
+import { resolveFlag, root } from '../../scripts/tree.js'
 import { testChromium } from '../chromium.js'
+import { isThorough } from '../thorough.js'
 import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
 
@@ -92,7 +93,7 @@ it(
     writeFileSync(join(folder, 'game.wasm.br'), brotliCompressSync(emptyModule))
     writeFileSync(join(folder, 'game.wasm.gz'), gzipSync(emptyModule))
     const args = ['serve', folder, '--host', '127.0.0.1', '--state', '', '--no-mailbox']
-    const served = new URL(await start(root, 'scripts/run.mjs', 'src/command/bin.ts', ...args))
+    const served = new URL(await start(root, resolveFlag, 'src/command/bin.ts', ...args))
     const route = `127.0.0.1:${await mapPort(Number(served.port))}/rooms/a%2Fb`
 
     const page = await open(`http://${route}`)
@@ -105,10 +106,10 @@ it(
   busy,
 )
 
-it(
+it.runIf(isThorough)(
   'the demo with --lan takes two browsers into a room, and a page stops its signaling server',
   async () => {
-    const first = await open(`${await start(root, 'scripts/run.mjs', 'demo/server.ts', '--lan')}document`)
+    const first = await open(`${await start(root, resolveFlag, 'demo/server.ts', '--lan')}document`)
     await expectPage(first.getByTestId('status')).toHaveText('ready', patience)
     const second = await open(first.url())
     await expectPage(second.getByTestId('status')).toHaveText('ready', patience)

@@ -10,6 +10,12 @@ import { enterAs, statusOf } from './bar.js'
 
 /** Works for both templates. */
 export async function useStarter(app: Project): Promise<void> {
+  await developStarter(app)
+  await publishStarter(app)
+}
+
+/** Runs `npm run dev`, `npm run lan` and `npm test`. */
+export async function developStarter(app: Project): Promise<void> {
   await atDesk(app.folder, async (desk) => {
     const { a, b } = desk
     const dev = (...flags: string[]) => desk.start('run', 'dev', '--', '--host', '127.0.0.1', ...flags)
@@ -41,7 +47,11 @@ export async function useStarter(app: Project): Promise<void> {
     expect(await b.evaluate(() => navigator.serviceWorker.getRegistrations())).toEqual([])
   })
   expect(await app.try('npm', 'test')).toMatchObject({ status: 0, text: expect.not.stringContaining('comity signal') })
-  await atDesk(app.folder, (desk) => publish(desk, app))
+}
+
+/** Builds the app for a static host, with and without Nostr relays. */
+export function publishStarter(app: Project): Promise<void> {
+  return atDesk(app.folder, (desk) => publish(desk, app))
 }
 
 /** The path of the app's main file. */

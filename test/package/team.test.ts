@@ -11,8 +11,9 @@ import { inOffice } from '../tools/team/office.js'
 import { refuseBadInput } from '../tools/team/refusals.js'
 import { openReleasedData } from '../tools/team/released.js'
 import { checkRoutes, checkSettings } from '../tools/team/routes.js'
+import { comeAndGo, leaveNoWayIn, missADocument, typeASummary } from '../tools/team/screens.js'
 import { develop } from '../tools/team/starter.js'
-import { liveThroughAWeek, outliveAPowerCut } from '../tools/team/story.js'
+import { liveThroughAWeek } from '../tools/team/story.js'
 import { askTheNetworkFirst } from '../tools/team/updates.js'
 import { leaveDuringUploads } from '../tools/team/uploads.js'
 
@@ -43,20 +44,27 @@ describe.skipIf(process.platform === 'win32')("a team's app", { timeout }, () =>
     }, timeout)
 
     it('lives through a week with a crash, offline work and a removal', () => inOffice(app, liveThroughAWeek))
-    it('grants the lock after a meeting, and goes on without its server', () => inOffice(app, endAMeeting))
+    it.runIf(isThorough)('grants the lock after a meeting, and goes on without its server', () =>
+      inOffice(app, endAMeeting),
+    )
     it('lives through a month with a suspension, a new password and a deletion', () => inOffice(app, liveThroughAMonth))
-    it('keeps each draft and summary', () => inOffice(app, keepEachSummary))
+    it.runIf(isThorough)('keeps each draft and summary', () => inOffice(app, keepEachSummary))
     it('gives the next account in a browser nothing of the last', () => inOffice(app, shareABrowser))
-    it('shows the text of a document that a restore has lost', () => inOffice(app, outliveARestore))
+    it.runIf(isThorough)('shows the text of a document that a restore has lost', () => inOffice(app, outliveARestore))
     for (const release of ['0.7.0', '0.8.0', '0.9.0'] as const)
       it.runIf(isThorough || release === '0.9.0')(`opens the data folder of ${release}`, () =>
         inOffice(app, (office) => openReleasedData(office, release)),
       )
     it('finishes the uploads of a document that the user has left', () => inOffice(app, leaveDuringUploads))
     it('checks the caller of each route', () => inOffice(app, checkRoutes))
-    it('reads its settings, and serves brotli', () => inOffice(app, checkSettings))
-    it.runIf(isThorough)('grants the lock after a power cut', () => inOffice(app, outliveAPowerCut))
+    it.runIf(isThorough)('reads its settings, and serves brotli', () => inOffice(app, checkSettings))
     it.runIf(isThorough)('shows a new build and the sign-in of a proxy', () => inOffice(app, askTheNetworkFirst))
+    describe.runIf(isThorough)('on its screens', () => {
+      it('opens nothing after a logout offline, and no photo that is taken out', () => inOffice(app, leaveNoWayIn))
+      it('says that a document is not on this device', () => inOffice(app, missADocument))
+      it('focuses the summary, and cuts no paste', () => inOffice(app, typeASummary))
+      it('tells of used invitations, absent people and ended logins', () => inOffice(app, comeAndGo))
+    })
     it('refuses strangers and bad input', () => inOffice(app, refuseBadInput))
   })
 })

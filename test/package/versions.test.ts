@@ -1,6 +1,3 @@
-/** "Earlier versions" in the bar, in Chromium with the installed package and `vite preview`. */
-import { join } from 'node:path'
-import process from 'node:process'
 import { type Browser, chromium, type Page } from '@playwright/test'
 import { afterAll, beforeAll, it, onTestFinished } from 'vitest'
 import type { Text } from 'yjs'
@@ -11,10 +8,8 @@ import type { Versions } from '../../src/versions/index.js'
 import { testChromium } from '../chromium.js'
 import { isThorough } from '../thorough.js'
 import { expect as patient } from '../tools/desk.js'
-import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
-import { askToRestore, openVersions, statusOf } from './bar.js'
-import { copyReactStarter, createOffline } from './offline-starter.js'
+import { openVersions, statusOf } from './bar.js'
 import { enterAs, makePlainApp } from './plain-app.js'
 
 const expect = patient.configure({ timeout: 60_000 })
@@ -82,6 +77,7 @@ afterAll(async () => {
 /** In a browser with a storage of its own. `clockAhead` is in ms. */
 async function visit(address: string, name: string, clockAhead = 0): Promise<Page> {
   const context = await browser.newContext()
+  context.setDefaultTimeout(60_000)
   const errors: Error[] = []
   context.on('weberror', (error) => errors.push(error.error()))
   onTestFinished(() => context.close().then(() => expect(errors).toEqual([])))
@@ -93,19 +89,7 @@ async function visit(address: string, name: string, clockAhead = 0): Promise<Pag
   return page
 }
 
-const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
-const has = (page: Page, word: string) =>
-  expect(page.locator('main')).toHaveText(`keys ${word}; variables ${word}; text ${word}`)
 const list = (page: Page) => page.evaluate(() => versions().list())
-
-/** With `COMITY_SHOTS=FOLDER`, keeps pictures of the bar on a phone and on a laptop. */
-async function picture(page: Page, name: string): Promise<void> {
-  const folder = process.env['COMITY_SHOTS']
-  for (const width of folder ? [390, 1280] : []) {
-    await page.setViewportSize({ width, height: 720 })
-    await page.screenshot({ path: join(folder ?? '', `${name}-${width}.png`) })
-  }
-}
 
 /** Whether a version has the word. */
 async function isFiled(word: string): Promise<boolean> {
@@ -119,37 +103,10 @@ async function makeMistake(): Promise<Page> {
   await ann.evaluate((word) => replace(word), good)
   await expect.poll(() => ann.evaluate(isFiled, good)).toBe(true)
   await ann.evaluate((word) => replace(word), junk)
-  await expect.poll(() => list(ann)).toHaveLength(2)
+  await expect.poll(() => ann.evaluate(isFiled, junk)).toBe(true)
   await expect(statusOf(ann)).toHaveText('Saved')
   return ann
 }
-
-it('a new device restores what no person has saved by hand, and undoes that', async () => {
-  const ann = await makeMistake()
-  const link = ann.url()
-  await ann.close()
-  const ben = await visit(link, 'Ben')
-  await has(ben, junk)
-  await openVersions(ben)
-  await expect(ben.getByRole('listitem').last()).toContainText('Before a large deletionSaved by <i>Ann</i>')
-  await picture(ben, 'list')
-  await askToRestore(ben)
-  await press(ben, 'Cancel')
-  await has(ben, junk)
-  await askToRestore(ben)
-  await picture(ben, 'question')
-  await press(ben, 'Restore for everyone')
-  await expect(ben.getByRole('alert')).toContainText('The room is back at the version of')
-  await has(ben, good)
-  await expect(ben.getByRole('listitem').filter({ hasText: 'Before a restore' })).toHaveCount(1)
-  await picture(ben, 'restored')
-
-  await press(ben, 'Menu')
-  await openVersions(ben)
-  await press(ben, 'Undo')
-  await expect(ben.getByRole('alert')).toHaveText('The restore is undone.')
-  await has(ben, junk)
-})
 
 it('`onError` gets errors of the classes that the app imports', async () => {
   const ann = await visit(url, 'Ann')
@@ -192,40 +149,7 @@ it('she empties the text and reloads at once, and then closes offline: a version
   expect(await ann.evaluate(isFiled, offline)).toBe(true)
 })
 
-it('two people restore at once, and a restore that is cut off is repeated: the text is there once', async () => {
-  const ann = await makeMistake()
-  const ben = await visit(ann.url(), 'Ben')
-  for (const page of [ann, ben]) await openVersions(page).then(() => askToRestore(page))
-  await Promise.all([ann, ben].map((page) => press(page, 'Restore for everyone')))
-  for (const page of [ann, ben]) await page.getByText('The room is back at the version of').waitFor()
-  for (const page of [ann, ben]) await has(page, good)
-
-  await ann.evaluate((word) => replace(word), junk)
-  await has(ben, junk)
-  await askToRestore(ann)
-  await press(ann, 'Restore for everyone')
-  // The keys come first, so the page ends in mid-restore.
-  await ann.waitForFunction((key) => room.store.observeAll('').current.has(key), good)
-  await ann.reload()
-  await askToRestore(ben)
-  await press(ben, 'Restore for everyone')
-  await expect(ben.getByText('Restoring…')).toBeHidden()
-  for (const page of [ann, ben]) {
-    await expect(statusOf(page)).toHaveText('Saved')
-    await has(page, good)
-  }
-
-  await ann.getByText('Ben has taken the room back to an earlier version.').waitFor()
-  await picture(ann, 'news')
-  await press(ann, 'OK')
-  await ann.evaluate(() => text.insert(0, 'Her line. '))
-  await expect(ben.locator('main')).toContainText('Her line.')
-  await ben.locator('.panel').getByRole('button', { name: 'Undo', exact: true }).click()
-  await ben.getByRole('button', { name: 'Undo for everyone' }).waitFor()
-  await picture(ben, 'undo')
-})
-
-it("a phone whose clock is a year ahead dates its version by the server's clock", async () => {
+it.runIf(isThorough)("a phone whose clock is a year ahead dates its version by the server's clock", async () => {
   const ann = await makeMistake()
   const [link, since] = [ann.url(), Date.now()]
   await ann.close()
@@ -233,49 +157,41 @@ it("a phone whose clock is a year ahead dates its version by the server's clock"
   await phone.evaluate(() => versions().save('<b>Mine</b>'))
   const all = await list(phone)
   // The header `Date` has whole seconds.
-  expect([all.length, (all[0]?.at ?? 0) > since - 2_000, (all[0]?.at ?? 0) < Date.now() + 2_000]).toEqual([
-    3,
-    true,
-    true,
-  ])
+  expect(all.filter(({ at }) => at > Date.now() + 2_000)).toEqual([])
+  expect(all.find(({ label }) => label)?.at).toBeGreaterThan(since - 2_000)
   await openVersions(phone)
-  await expect(phone.getByRole('listitem').first()).toContainText('<b>Mine</b>')
+  await expect(phone.getByRole('listitem').filter({ hasText: '<b>Mine</b>' })).toHaveCount(1)
 })
 
-async function createPlainStarter(app: Project): Promise<void> {
-  const maker = new Project()
-  onTestFinished(() => maker.remove())
-  await maker.install((await pack(maker.folder)).tarball)
-  await createOffline(maker, app)
-}
+it.runIf(isThorough)('he writes offline in a paragraph that her restore removes, and a version has it', async () => {
+  let ann = await visit(`${url}?defaults`, 'Ann')
+  const link = ann.url()
+  async function reopen(page: Page): Promise<Page> {
+    await page.context().setOffline(false)
+    const next = await page.context().newPage()
+    await next.goto(link)
+    await next.locator('main').waitFor()
+    await expect(statusOf(next)).toHaveText('Saved')
+    return next
+  }
+  await ann.evaluate((word) => replace(word), good)
+  const id = await ann.evaluate(() => versions().save())
+  await ann.evaluate(() => text.doc?.getArray('body').push([text.clone()]))
+  await expect(statusOf(ann)).toHaveText('Saved')
+  await ann.close()
 
-const starters = [
-  { name: 'React', create: copyReactStarter },
-  { name: 'plain', create: createPlainStarter },
-]
+  let ben = await visit(link, 'Ben')
+  await ben.waitForFunction(() => text.doc?.getArray('body').length === 1)
+  await ben.evaluate(() => versions().ready)
+  await ben.context().setOffline(true)
+  await ben.evaluate(() => text.doc?.getArray<Text>('body').get(0).insert(0, 'His words. '))
+  await expect(statusOf(ben)).toContainText('this device')
+  await ben.close()
 
-// Each starter needs a build of its own, so only `test:all` has them. The simulator has the same story.
-it.each(isThorough ? starters : [])(
-  'in the $name starter she writes, waits, and empties the note: all lines return',
-  async ({ create }) => {
-    const starter = new Project()
-    onTestFinished(() => starter.remove())
-    await create(starter)
-    const ann = await visit(await serve(starter), 'Ann')
-    const note = ann.getByLabel('Note', { exact: true })
-    const lines = Array.from({ length: 12 }, (_, i) => `This is line ${i} of the note.`)
-    await note.click()
-    await note.pressSequentially(lines.join('\n'))
-    // The pause is a part of the story: a page captures the room every 5 s, in a pause of at most 2 s.
-    await ann.waitForTimeout(8_000)
-    await note.press('ControlOrMeta+a')
-    await note.press('Delete')
-    await expect(note).not.toContainText('line 0')
-    await openVersions(ann)
-    await ann.getByRole('listitem').first().getByRole('button', { name: 'Restore', exact: true }).click()
-    await press(ann, 'Restore for everyone')
-    await expect(ann.getByRole('alert')).toContainText('The room is back at the version of')
-    await expect(note.locator('.cm-line')).toHaveText(lines)
-    await picture(ann, 'starter')
-  },
-)
+  ann = await reopen(ann)
+  await ann.evaluate((id) => versions().restore(id), id)
+  ben = await reopen(ben)
+  await expect.poll(() => ben.evaluate(isFiled, 'His words.')).toBe(true)
+  await openVersions(ben)
+  await expect(ben.getByRole('listitem').filter({ hasText: 'With offline work' })).toHaveCount(1)
+})

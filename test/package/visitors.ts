@@ -1,7 +1,6 @@
 /** People who use a starter's app, each with a Chromium and a profile of their own. Not on Windows. */
 import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
-import process from 'node:process'
 import { type BrowserContext, chromium, type Page } from '@playwright/test'
 import { onTestFinished } from 'vitest'
 import { chromiumArgs } from '../../scripts/chromium.js'
@@ -16,7 +15,6 @@ export class Visitor {
   readonly #program: string
   #browser: BrowserContext | null = null
   readonly #errors: Error[] = []
-  #mend = (): void => {}
 
   /** The profile is a new folder in `parent`. The test fails at its end if a page had an uncaught error. */
   constructor(parent: string, program: string = testChromium()) {
@@ -43,7 +41,6 @@ export class Visitor {
   }
 
   async quit(): Promise<void> {
-    this.mend()
     await this.#browser?.close()
     this.#browser = null
   }
@@ -54,12 +51,9 @@ export class Visitor {
     this.#browser = null
   }
 
-  /** From now until the browser ends, its requests to a mailbox fail, get no answer, or find no mailbox. Signaling goes on. */
-  async cutMailbox(how: 'fail' | 'hang' | 'missing'): Promise<void> {
-    await this.page.context().route(/comity-mailbox/, (route) => {
-      if (how === 'missing') return route.fulfill({ status: 404, headers: { 'access-control-allow-origin': '*' } })
-      return how === 'fail' && route.abort()
-    })
+  /** From now until the browser ends, its requests to a mailbox fail. Signaling goes on. */
+  async cutMailbox(): Promise<void> {
+    await this.page.context().route(/comity-mailbox/, (route) => route.abort())
   }
 
   press(name: string): Promise<void> {
@@ -68,27 +62,5 @@ export class Visitor {
 
   sees(text: string): Promise<void> {
     return expect(this.page.locator('body')).toContainText(text)
-  }
-
-  /** Stops the whole browser until `mend`. */
-  async closeLid(): Promise<void> {
-    const { stop, wake } = await stoppable(this.page.context())
-    this.#mend = wake
-    stop()
-  }
-
-  /** Stops the browser's network process until `mend`. The page runs on, and its sockets stay open and silent. */
-  async loseNetwork(): Promise<void> {
-    const session = await this.#browser?.browser()?.newBrowserCDPSession()
-    const found = await session?.send('SystemInfo.getProcessInfo')
-    const pid = found?.processInfo.find(({ type }) => /network/i.test(type))?.id
-    if (!pid) throw new Error('expected a Chromium with a network process')
-    this.#mend = () => void process.kill(pid, 'SIGCONT')
-    process.kill(pid, 'SIGSTOP')
-  }
-
-  mend(): void {
-    this.#mend()
-    this.#mend = () => {}
   }
 }

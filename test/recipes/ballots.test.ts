@@ -1,5 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { blockOf, failing, failure, itRunsEveryBlock, threeTabs } from './harness.js'
+import type { SimTab } from '../../src/simulation/tab.js'
+import { blockOf, failing, failure, guideOptions, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
 const manual = 'docs/guide/ballots.md'
 const twoPhases = blockOf(manual, "'schema'")
@@ -7,14 +8,14 @@ const voter = () => ({ prepare: vi.fn((value: number): unknown => value), commit
 
 afterEach(() => void vi.unstubAllGlobals())
 
-it('voters accept a budget and reject a higher one, also after a reload and leave()', async () => {
-  const { story, a, b, c } = await threeTabs('budget')
+it('one voter is too few, and two accept a budget and reject a higher one, also after a reload', async () => {
+  const story = Object.assign(new RecipeStory('budget'), { joinOptions: guideOptions })
+  const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
   const propose = (tab: typeof a) => story.run(tab, blockOf(manual, 'budget/'), {}, 'document.body.textContent')
-  await propose(a)
+  expect(await propose(a)).toContain('too few users')
   await propose(b)
-  await story.leave(b)
   await story.reload(a)
-  expect(await propose(a)).toBe('The budget is accepted. Votes: 1')
+  expect(await propose(a)).toBe('The budget is accepted. Votes: 2')
   expect(await story.settle(c.page.room.store.get('budget/may'))).toMatchObject({ value: 80 })
   expect(await story.settle(c.page.room.ballots.propose('budget/may', 101))).toMatchObject({ outcome: 'rejected' })
 })

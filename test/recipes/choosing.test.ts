@@ -12,7 +12,7 @@ it('each call works or waits offline as its row says, and succeeds when the page
   const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
   for (const { page } of [a, b]) countPeople(page.room)
   story.watch(b.page.room.barrier('start', { parties: 2 }).wait())
-  await story.settle(b.page.room.ballots.respond('budget', () => ({ vote: 'accept' })))
+  for (const { page } of [b, c]) await story.settle(page.room.ballots.respond('budget', () => ({ vote: 'accept' })))
   story.cutOff(a, [b, c])
   await story.pass(15_000)
   const doc = new Doc()

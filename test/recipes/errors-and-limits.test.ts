@@ -6,7 +6,14 @@ import { intentsMax } from '../../src/client/presence/page-intents.js'
 import { stateBytesMax } from '../../src/client/presence/presence.js'
 import * as comity from '../../src/index.js'
 import { ballotsMax, respondersMax } from '../../src/machine/ballot/limits.js'
-import { barrierNameMax, partiesMax, phaseBytesMax, stageNameMax } from '../../src/machine/barrier/limits.js'
+import {
+  barrierBytesMax,
+  barrierNameMax,
+  partiesMax,
+  phaseBytesMax,
+  stageNameMax,
+  storedBarriersMax,
+} from '../../src/machine/barrier/limits.js'
 import { counterNameMax, countersMax } from '../../src/machine/counter/limits.js'
 import { candidatesMax, electionNameMax, electionsMax } from '../../src/machine/election/limits.js'
 import { lockNameMax } from '../../src/machine/lock/command.js'
@@ -82,6 +89,8 @@ it('has the values of the fixed limits', () => {
     counters: countersMax,
     parties: partiesMax,
     phaseBytes: phaseBytesMax,
+    storedBarriers: storedBarriersMax,
+    barrierBytes: barrierBytesMax,
     elections: electionsMax,
     candidates: candidatesMax,
     ballots: ballotsMax,

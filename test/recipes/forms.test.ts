@@ -143,4 +143,4 @@ it.each(lines)('the line for %s shares a field in both directions, until its unm
   expect([await store(), (await done(room.locks.query())).held]).toEqual([{ 'report/site': 'Mill Road 12' }, []])
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(page, { SharedField: 'test/browser/hook-form.spec.ts runs it' })

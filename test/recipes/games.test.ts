@@ -3,6 +3,7 @@ import { createSecret, type JoinOptions } from '../../src/index.js'
 import { mailbox } from '../../src/mailbox/index.js'
 import { type Replicated, replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
+import { everyNth } from '../thorough.js'
 import { blankPage, blockOf, evaluate, guideOptions, guideRoom, itRunsEveryBlock, loggedErrors } from './harness.js'
 import { nimProgram } from './nim.js'
 
@@ -13,7 +14,8 @@ const reference = 'docs/reference/games.md'
 async function nim(network: TestNetwork, user: string, browser = user) {
   const [tab, document] = [network.page(browser), blankPage()]
   const join = (name: string, options: JoinOptions) => tab.join(name, { ...options, user })
-  await evaluate(nimProgram(), { join, replicate, document, yourName: user })
+  const confirm = vi.fn(() => true)
+  await evaluate(nimProgram(), { join, replicate, document, confirm, yourName: user })
   await network.advance(5_000)
   const inPlaces = () => [...document.querySelectorAll('button')].filter(({ hidden }) => !hidden)
   const shown = () => inPlaces().filter(({ disabled }) => !disabled)
@@ -26,7 +28,8 @@ async function nim(network: TestNetwork, user: string, browser = user) {
     await network.advance(1_000)
   }
   const [board, hint] = [0, 1].map((i) => () => document.querySelectorAll('p')[i]?.textContent) as [Text, Text]
-  return { tab, inPlaces, click, press, board, hint, buttons: () => shown().map(({ textContent }) => textContent) }
+  const buttons = () => shown().map(({ textContent }) => textContent)
+  return { tab, inPlaces, click, press, board, hint, buttons, confirm }
 }
 type Text = () => string | undefined
 
@@ -44,10 +47,10 @@ it('the lobby seats each person once, a third one watches, and the game outlives
   expect([ada.board(), ada.hint()]).toEqual(['Players: Ada', 'A game needs two players'])
   const [ben, cy] = [await nim(network, 'Ben'), await nim(network, 'Cy')]
   for (const text of ['Sit down', 'Start']) await ben.press(text)
-  expect(cy.buttons()).toEqual(['Take 1', 'Take 2', 'Take 3', 'New game'])
+  expect(cy.buttons()).toEqual(['New game'])
   for (const { click } of [ada, ada, cy]) click('Take 3')
   await network.settle()
-  expect([ada, ben, cy].map(({ hint }) => hint())).toEqual(['It is not your turn', '', 'It is not your turn'])
+  expect([ada, ben, cy].map(({ hint }) => hint())).toEqual(['', '', ''])
   ada.tab.close()
   await ben.press('Take 2')
   const again = await nim(network, 'Ada')
@@ -80,30 +83,36 @@ it('the others play a new game without a player who has gone', async () => {
   await using network = createNetwork()
   const [{ ada, ben }, cy] = [await begunNim(network), await nim(network, 'Cy')]
   ada.tab.close()
+  ben.confirm.mockReturnValueOnce(false)
+  await ben.press('New game')
+  expect(cy.board()).toBe('21 sticks. Ada moves.')
   await ben.press('New game')
   for (const { press } of [ben, cy]) await press('Sit down')
   for (const text of ['Start', 'Take 2']) await cy.press(text)
   expect(ben.board()).toBe('19 sticks. Ben moves.')
 })
 
-it.each([false, true])('the move of an offline phone counts in no later turn (reloaded: %s)', async (isReloaded) => {
-  const errors = loggedErrors()
-  await using network = createNetwork()
-  const { ada, ben } = await begunNim(network)
-  const laptop = await nim(network, 'Ada', 'laptop')
-  network.goOffline('Ada')
-  await network.advance(10_000)
-  await ada.press('Take 3')
-  if (isReloaded) ada.tab.close()
-  await laptop.press('Take 3')
-  await ben.press('Take 1')
-  network.goOnline('Ada')
-  const phone = isReloaded ? await nim(network, 'Ada') : ada
-  await network.advance(20_000)
-  expect([phone, laptop, ben].map(({ board }) => board())).toEqual(Array(3).fill('17 sticks. Ada moves.'))
-  expect([phone, laptop].map(({ hint }) => hint())).toContain('That turn is over')
-  expect(errors).toEqual([])
-})
+it.each(everyNth([false, true], 2, 1))(
+  'the move of an offline phone counts in no later turn (reloaded: %s)',
+  async (isReloaded) => {
+    const errors = loggedErrors()
+    await using network = createNetwork()
+    const { ada, ben } = await begunNim(network)
+    const laptop = await nim(network, 'Ada', 'laptop')
+    network.goOffline('Ada')
+    await network.advance(10_000)
+    await ada.press('Take 3')
+    if (isReloaded) ada.tab.close()
+    await laptop.press('Take 3')
+    await ben.press('Take 1')
+    network.goOnline('Ada')
+    const phone = isReloaded ? await nim(network, 'Ada') : ada
+    await network.advance(20_000)
+    expect([phone, laptop, ben].map(({ board }) => board())).toEqual(Array(3).fill('17 sticks. Ada moves.'))
+    expect([phone, laptop].map(({ hint }) => hint())).toContain('That turn is over')
+    expect(errors).toEqual([])
+  },
+)
 
 it("a click on a waking laptop's old board counts in no later turn", async () => {
   await using network = createNetwork()
@@ -199,7 +208,7 @@ async function party(network: TestNetwork, user: string, { isDeployed = false, h
   return { tab, answer, draw, showBanner, showError, state: () => draw.mock.lastCall?.[0] }
 }
 
-it.each([true, false])(
+it.each(everyNth([true, false], 2))(
   'a party goes on while most phones are locked, and counts a late answer (mailbox: %s)',
   async (hasMailbox) => {
     await using network = createNetwork()

@@ -54,7 +54,7 @@ it.each([false, true])('a fenced write counts only while its lock is held (stole
   await story.pass(1_000)
   if (isStolen) await story.acquire(b, 'summary', { steal: true })
   await story.pass(3_000)
-  expect((await story.settle(b.page.room.store.get('summary')))?.value).toBe(isStolen ? undefined : 'Agreed')
+  expect((await story.settle(b.page.room.store.get('report/summary')))?.value).toBe(isStolen ? undefined : 'Agreed')
 })
 
 it('each variant of a request runs its callback, and leaves nothing held', async () => {

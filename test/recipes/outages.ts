@@ -1,12 +1,12 @@
 /** Outages of a page that waits for a lock, for the recipes that give a holder the last holder's changes. */
 import type { SimTab } from '../../src/simulation/tab.js'
 import type { Watched } from '../scenario/story.js'
-import { isThorough } from '../thorough.js'
+import { inTurns, range } from '../thorough.js'
 import type { RecipeStory } from './harness.js'
 
 /** One outage is shorter than the lease, and one is longer, ms. With an odd seed the links break. */
 export const waiterOutages = [2_000, 16_000].flatMap((ms) =>
-  Array.from({ length: isThorough ? 30 : 2 }, (_, seed) => ({ ms, seed })),
+  inTurns([0, 1], range(30), 5).map((seed) => ({ ms, seed })),
 )
 
 /** Cuts the tab off for so many ms. The others then come back in their order, half a second apart. */

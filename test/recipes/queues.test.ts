@@ -118,15 +118,6 @@ it('release({ after }) holds a task back, also through a reload of all pages', a
   expect(story.now - since).toBeGreaterThan(4_900)
 })
 
-it('[F5] work() follows the old rules in a room of machine version 3, and says so once', async () => {
-  using warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
-  const story = new RecipeStory('old queue', { surgery: { abilities: () => ({ canApply: 3 }) } })
-  const [a] = (await story.open(1)) as [SimTab]
-  story.start(a, blockOf(manual, 'queue.work('), { analyse: failing(2, (url: string) => url) })
-  await expectAllDone(story, a)
-  expect(warn).toHaveBeenCalledOnce()
-})
-
 it('a transaction stores a result and deletes its task together, whenever the page ends', async () => {
   const { story, a, b, c } = await threeTabs('exactly once')
   const block = blockOf(manual, 'squares/')
@@ -141,6 +132,23 @@ it('a transaction stores a result and deletes its task together, whenever the pa
   await story.run(b, block)
   const keys = (await story.settle(c.page.room.store.entries(''))).map(({ key }) => key)
   expect(keys).toEqual(['results/squares/1', 'squares/2', 'squares/3'])
+})
+
+it('keys move into a queue once, also through a reload and on two pages beside a worker', async () => {
+  const { story, a, b, c } = await threeTabs('moving keys')
+  const [block, { store }] = [blockOf(manual, 'taskKey'), c.page.room]
+  const numbers = Array.from({ length: 12 }, (_, i) => 12 - i)
+  await story.settle(Promise.all([store.set('jobsSettings', 0), ...numbers.map((n) => store.set(`jobs${n}`, n))]))
+  const [queue, served] = [c.page.room.queue<number>('jobs'), [] as number[]]
+  story.watch(queue.work(({ value }) => served.push(value)))
+  story.start(a, block)
+  await story.until(() => served.length > 0)
+  await story.reload(a)
+  expect(served.length).toBeLessThan(numbers.length)
+  for (const started of [a, b].map((tab) => story.start(tab, block))) await story.end(started)
+  await story.settle(queue.drained())
+  expect(served).toEqual(numbers)
+  expect(await story.settle(store.entries(''))).toMatchObject([{ key: 'jobsSettings' }])
 })
 
 itRunsEveryBlock(manual)

@@ -97,7 +97,7 @@ it('the turn passes on when its player has gone', async () => {
   expect(games[0]?.current).toEqual({ order: ['ada', 'ben', 'cy'], turn: 'ben', passes: 1 })
   pages[1]?.close()
   await network.advance(6_000)
-  expect(games[2]?.current).toEqual({ order: ['ada', 'cy'], turn: 'ada', passes: 1 })
+  expect(games[2]?.current).toEqual({ order: ['ada', 'cy'], turn: 'cy', passes: 2 })
 })
 
 it('a new version migrates the race, and an older page is offered a reload', async () => {

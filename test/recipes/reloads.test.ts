@@ -3,7 +3,7 @@ import { describe, expect, it, vi } from 'vitest'
 import type { BarrierOptions } from '../../src/client/barrier.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { withLease } from '../scenario/story.js'
-import { isThorough } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { blockOf, RecipeStory } from './harness.js'
 
 const block = blockOf('docs/reference/barriers.md', "'estimate'")
@@ -94,39 +94,42 @@ describe('in the sample "Let everyone who is here vote"', () => {
     ),
   )
 
-  it.each(cases)('the round counts Cy once, and the next one waits for all: %j', async (one) => {
-    const order = one.leads ? ['cy', 'ann', 'ben'] : undefined
-    const { story, tabs, ann, ben, cy } = await table(JSON.stringify(one), order)
-    ann.vote(1)
-    if (one.ben === 'before') ben.vote(2)
-    await story.pass(500)
-    if (one.moment !== null) cy.vote(3)
-    if (one.ben === 'with') ben.vote(2)
-    await story.pass(one.moment ?? 0)
-    if (one.crashes) tabs.cy.crash()
-    else if (one.ben === 'after') tabs.cy.close()
-    if (one.ben === 'after') {
-      ben.vote(2)
-      await story.pass(3_000)
-    }
-    tabs.cy.reload()
-    const back = await sit(story, tabs.cy)
-    await story.pass(1_000)
-    // A vote that has not left the old page was not cast.
-    if (!back.cards()) {
-      expect([back.canVote(), one.moment === 200]).toEqual([true, false])
-      back.vote(3)
+  it.each(everyNth(cases, isThorough ? 7 : 5))(
+    'the round counts Cy once, and the next one waits for all: %j',
+    async (one) => {
+      const order = one.leads ? ['cy', 'ann', 'ben'] : undefined
+      const { story, tabs, ann, ben, cy } = await table(JSON.stringify(one), order)
+      ann.vote(1)
+      if (one.ben === 'before') ben.vote(2)
+      await story.pass(500)
+      if (one.moment !== null) cy.vote(3)
+      if (one.ben === 'with') ben.vote(2)
+      await story.pass(one.moment ?? 0)
+      if (one.crashes) tabs.cy.crash()
+      else if (one.ben === 'after') tabs.cy.close()
+      if (one.ben === 'after') {
+        ben.vote(2)
+        await story.pass(3_000)
+      }
+      tabs.cy.reload()
+      const back = await sit(story, tabs.cy)
       await story.pass(1_000)
-    }
-    expect([ann, ben, back].map((person) => [person.cards(), person.canVote()])).toEqual(Array(3).fill([all, true]))
-    for (const person of [ann, ben]) person.vote(5)
-    await story.pass(keptFor + 1_000)
-    back.vote(5)
-    await story.pass(1_000)
-    expect(ann.cards()).toEqual({ ann: 5, ben: 5, cy: 5 })
-  })
+      // A vote that has not left the old page was not cast.
+      if (!back.cards()) {
+        expect([back.canVote(), one.moment === 200]).toEqual([true, false])
+        back.vote(3)
+        await story.pass(1_000)
+      }
+      expect([ann, ben, back].map((person) => [person.cards(), person.canVote()])).toEqual(Array(3).fill([all, true]))
+      for (const person of [ann, ben]) person.vote(5)
+      await story.pass(keptFor + 1_000)
+      back.vote(5)
+      await story.pass(1_000)
+      expect(ann.cards()).toEqual({ ann: 5, ben: 5, cy: 5 })
+    },
+  )
 
-  it.each(['has not voted', 'has voted', 'has voted and reloaded'])(
+  it.each(everyNth(['has not voted', 'has voted', 'has voted and reloaded'], 3, 2))(
     'the round goes on after 10 s without a user who %s and closes the page',
     async (what) => {
       const { story, tabs, ann, ben, cy } = await table(what)

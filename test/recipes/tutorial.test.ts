@@ -34,6 +34,7 @@ it('a double click asks for the microphone once, and a speaker who has lost it c
   expect([ann.speak.textContent, ben.speak.textContent]).toEqual(['Done', 'Waiting'])
   ann.speak.click()
   await ann.shows('Ben speaks')
+  await until(() => ben.speak.textContent === 'Done')
   network.goOffline('Ben')
   await until(() => ben.speak.textContent === 'Speak')
   await ann.shows('No speaker')

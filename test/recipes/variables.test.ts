@@ -255,8 +255,8 @@ describe('the to-do list', () => {
     await story.until(() => ann.texts() === 'C b' && ben.texts() === 'C b')
     await all(ann.remove(ids[2]))
     await all(ann.emptyBin())
-    const names = (tab: SimTab) => [...tab.page.room.variables('todo/').current.keys()].join()
-    await story.until(() => names(a) === ids[1] && names(b) === ids[1])
+    const names = (tab: SimTab) => [...tab.page.room.variables('todo').current.keys()].join()
+    await story.until(() => names(a) === `/${ids[1]}` && names(b) === `/${ids[1]}`)
   })
 
   it("a move between two items that were added apart leaves a colleague's offline move", async () => {
@@ -268,6 +268,28 @@ describe('the to-do list', () => {
     await story.pass(1_000)
     await all(ann.move(ids[0], 3))
     expect(await meet()).toMatch(/^c b (x a y|y a x)$/)
+  })
+
+  it('lets the later of two moves of one item count, and asks nothing', async () => {
+    const { story, a, b, ann, ben, open, all, meet, ids } = await apart('two moves')
+    await story.pass(15_000)
+    await all(ann.move(ids[2], 0))
+    await story.pass(1_000)
+    await all(ben.move(ids[2], 1))
+    b.reload()
+    const again = await open(b)
+    await meet(again)
+    await story.pass(10_000)
+    expect([a, b].map(({ page }) => page.room.unmerged.current)).toEqual([[], []])
+    expect([ann.texts(), again.texts()]).toEqual(['a c b', 'a c b'])
+  })
+
+  it('keeps the order of a list whose moves are stored as edits of the field `place`', async () => {
+    const { ann, all, meet, ids } = await apart('stored moves')
+    await all(ann.edit(ids[2], 'place', 'Y00'))
+    expect(await meet()).toBe('c a b')
+    await all(ann.move(ids[2], 1))
+    expect(await meet()).toBe('a c b')
   })
 
   it('moves an item between two that were added apart, and again and again into one gap', async () => {

@@ -1,12 +1,15 @@
 /** Builds earlier releases from the repository's history, each with its own build script and the packages that are installed now. */
+
 import { execFile, spawnSync } from 'node:child_process'
+import { hash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { cp, mkdtemp, readFile, realpath, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
 import { withLock } from '../../scripts/lock.js'
+import { npmCommand } from '../../scripts/processes.js'
 import { root } from '../../scripts/tree.js'
 import { isThorough } from '../thorough.js'
 
@@ -32,6 +35,7 @@ export const releases = {
   '0.13.0': { commit: 'fbef7891879406060a01be3a4dd0480a07e8f539', machineVersion: 8, wire: 7 },
   '0.14.0': { commit: '81a6370a57fdd8c1232d914931170541eab8fd6d', machineVersion: 8, wire: 7 },
   '0.15.0': { commit: '6a139a4eb4b55db59fb37e40815c1edc75ffcab6', machineVersion: 8, wire: 7 },
+  '0.16.0': { commit: 'e1400803f848d470cf9c1d4b7f9b4935c049acd5', machineVersion: 9, wire: 7 },
 } as const
 
 export type Release = keyof typeof releases
@@ -41,7 +45,7 @@ export const releaseNames = Object.keys(releases) as readonly Release[]
 export const previousRelease = releaseNames.at(-1) as Release
 
 /** The oldest release that the handshake cannot tell from the previous one. Peers before it are refused. */
-export const oldestLive: Release = '0.13.0'
+export const oldestLive: Release = '0.16.0'
 
 /** The releases from this one on, the oldest first. */
 export function releasesFrom(first: Release): Release[] {
@@ -71,16 +75,20 @@ export async function checkOut(release: Release, folder: string): Promise<void> 
   await run('git', ['checkout-index', '--all', `--prefix=${folder}/`], options)
 }
 
-/** Resolves with the path of the release's `dist` folder, which is cached until the next `npm ci`. */
+/** Outlives `npm ci`. Git, the linters and Vitest's runner all pass over a folder with this name. */
+const cache = join(root, '.cache/node_modules')
+
+/** Resolves with the path of the release's `dist` folder, which is cached until the lock file changes. */
 export async function buildRelease(release: Release): Promise<string> {
-  const { commit } = releases[release]
-  const dist = join(root, 'node_modules/.cache/comity/released', commit)
-  if (!existsSync(dist)) await withLock(`${dist}.lock`, () => buildInto(dist, release))
+  const builds = join(cache, releases[release].commit)
+  const dist = join(builds, hash('sha1', await readFile(join(root, 'package-lock.json'))))
+  if (!existsSync(dist)) await withLock(`${builds}.lock`, () => buildInto(dist, release))
   return dist
 }
 
 async function buildInto(dist: string, release: Release): Promise<void> {
   if (existsSync(dist)) return
+  await rm(dirname(dist), { recursive: true, force: true })
   // Outside node_modules, where the compiler would take the sources for a library.
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'comity-release-')))
   const partial = `${dist}.${process.pid}`
@@ -90,7 +98,7 @@ async function buildInto(dist: string, release: Release): Promise<void> {
     // A release does not fit the types of later packages.
     const config = join(folder, 'tsconfig.build.json')
     await writeFile(config, (await readFile(config, 'utf8')).replace('"compilerOptions": {', '$& "noCheck": true,'))
-    await run(process.execPath, ['scripts/run.mjs', 'scripts/build.ts', '--unchecked'], { cwd: folder })
+    await run(...npmCommand(['run', 'build', '--', '--unchecked']), { cwd: folder })
     await cp(join(folder, 'dist'), partial, { recursive: true })
     // Two processes can take over the lock of a killed one at once.
     if (!existsSync(dist)) await rename(partial, dist)

@@ -121,7 +121,7 @@ describe.each(['0.5.0'] as const)('what release %s has stored', (release) => {
       const network = createNetwork()
       onTestFinished(() => network.close())
       const room = await network.page().join(rooms.games, { user: 'ben' })
-      expect((await room.import(gunzipSync(read('export.bin.gz')))).skipped).toEqual([])
+      expect((await room.import(gunzipSync(read('export.bin.gz')), { tickets: true })).skipped).toEqual([])
       // An export has neither the copies nor the saved actions of its browser.
       for (const name of Object.keys(facts.games).filter((name) => !/^saved|copy$/.test(name))) {
         const { state, dropped } = sightOf(room, await open(room, name, games[name]))

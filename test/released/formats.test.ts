@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { allRooms, remember } from '../../src/app/link/known-rooms.js'
+import { readMadePasses } from '../../src/app/link/made-passes.js'
 import { storedNotes } from '../../src/client/page/life/stored-notes.js'
 import { AnswerNotes } from '../../src/client/variables/answer-notes.js'
 import { decodeBackup, encodeBackup } from '../../src/host/backup/format.js'
@@ -182,6 +183,7 @@ describe('as in release 0.12.0', () => {
       [`stand-up/${second}`]: `{"firstOpenedAt":1700000000000,"secret":"${second}","title":"","isOwn":false,"openedAt":1800000060000}`,
     }
     const [getItem, setItem] = [(key: string) => stored[key], vi.fn()]
+    vi.stubGlobal('document', {})
     vi.stubGlobal('localStorage', Object.assign(Object.create({ getItem, setItem }), stored))
     onTestFinished(() => void vi.unstubAllGlobals())
     expect(allRooms()).toEqual([
@@ -190,5 +192,27 @@ describe('as in release 0.12.0', () => {
     ])
     for (const room of allRooms()) remember('renamed', room)
     expect(Object.fromEntries(setItem.mock.calls)).toEqual(stored)
+  })
+})
+
+describe('as in release 0.16.0', () => {
+  it('the passes that a browser has made have this database, store and key', async () => {
+    const database = `comity-mailbox:${'0bf15f3f820981e7d947be59a97f6296'.padEnd(257, '-')}`
+    const passes = ['c13fed0f04105a72e2d208d4ed8a0dbe']
+    const stored = new Map([[`${database} copies passes`, passes]])
+    // Node has no IndexedDB. This has what a read needs.
+    const firing = (handler: string, target: object): object => {
+      setImmediate(() => Reflect.get(target, handler)())
+      return target
+    }
+    function open(name: string): object {
+      const objectStore = (store: string) => ({
+        get: (key: string) => ({ result: stored.get(`${name} ${store} ${key}`) }),
+      })
+      return firing('onsuccess', { result: { transaction: () => firing('oncomplete', { objectStore }), close() {} } })
+    }
+    vi.stubGlobal('indexedDB', { open })
+    onTestFinished(() => void vi.unstubAllGlobals())
+    expect(await readMadePasses('trip', '94651f5330d0f9e318a668ed30ef79fbb31cbb5a')).toEqual(passes)
   })
 })

@@ -1,13 +1,13 @@
-/** Guests of this tree meet their member through the servers of released builds. */
+/** Guests of this tree meet their member through the server of the previous release. */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, it, onTestFinished } from 'vitest'
 import { serveGuests } from '../../src/guests/index.js'
 import * as today from '../../src/node/index.js'
 import type * as signaling from '../../src/signaling/index.js'
-import { buildRelease, isDue, isInHistory, oldestLive, releasesFrom } from './builds.js'
+import { buildRelease, isInHistory, previousRelease } from './builds.js'
 
-it.for(releasesFrom(oldestLive).filter(isDue).filter(isInHistory))(
+it.for([previousRelease].filter(isInHistory))(
   '[U5] a guest gets a direct link through a server of %s',
   { timeout: 600_000 },
   async (release) => {

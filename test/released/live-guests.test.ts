@@ -4,7 +4,8 @@ import * as Y from 'yjs'
 import type { InviteOptions, VisitOptions } from '../../src/guests/index.js'
 import { stream } from '../../src/guests/test-stream.js'
 import { log } from '../../src/guests/test-table.js'
-import { isDue, isInHistory, oldestLive, releasesFrom } from './builds.js'
+import { everyNth } from '../thorough.js'
+import { isInHistory, previousRelease } from './builds.js'
 import { type GuestsCode, loadGuestsCode, platformOf, soon, today } from './guests-code.js'
 
 /** A member that shares a view, a document and a game. Only the role `author` may edit and act. */
@@ -47,7 +48,7 @@ async function openRoom(ofMember: GuestsCode, ofGuest: GuestsCode) {
   return { network, errors, room, guests, provider, game, invite, visit, openDocument }
 }
 
-for (const release of releasesFrom(oldestLive).filter(isDue))
+for (const release of [previousRelease])
   describe.runIf(isInHistory(release))(`release ${release} beside today's code`, () => {
     let old: GuestsCode
     beforeAll(async () => {
@@ -157,12 +158,17 @@ for (const release of releasesFrom(oldestLive).filter(isDue))
   })
 
 describe.runIf(isInHistory('0.6.0'))('[U1] a release that is no longer served', () => {
-  it.each([
-    ['guest', '0.8.0', 'view'],
-    ['guest', '0.6.0', 'document'],
-    ['member', '0.6.0', 'document'],
-    ['member', '0.6.0', 'game'],
-  ] as const)('with a %s of %s, the visit fails when it asks for a %s', async (side, release, kind) => {
+  it.each(
+    everyNth(
+      [
+        ['guest', '0.8.0', 'view'],
+        ['guest', '0.6.0', 'document'],
+        ['member', '0.6.0', 'document'],
+        ['member', '0.15.0', 'game'],
+      ] as const,
+      3,
+    ),
+  )('with a %s of %s, the visit fails when it asks for a %s', async (side, release, kind) => {
     const old = await loadGuestsCode(release)
     const [ofMember, ofGuest] = side === 'guest' ? [today, old] : [old, today]
     const { network, room, guests, invite, visit } = await openRoom(ofMember, ofGuest)

@@ -1,17 +1,18 @@
 /** The HTTP format of mailboxes, between the page of a release and today's server, and the reverse. */
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { importRelease } from '../../bench/release.js'
+import { firstList } from '../../src/mailbox/storage/first-list.js'
 import { httpStorage } from '../../src/mailbox/storage/http.js'
 import { askForPass } from '../../src/mailbox/storage/pass.js'
 import { createToken, requireToken } from '../../src/signaling/index.js'
 import { changePass, newFolder, privateRoom } from '../../src/signaling/mailbox/test-mailbox.js'
-import { isBefore, isDue, isInHistory, releasesFrom } from './builds.js'
+import { isInHistory, previousRelease } from './builds.js'
 import { loadServerCode, type ServerCode, todaysServers } from './mailbox-code.js'
 import { box, copyOf, idsIn, openRoom, put } from './stored-boxes.js'
 
 const key = 'a key that is long enough for the tokens of this test'
 
-describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))('[X5] release %s', (release) => {
+describe.each([previousRelease].filter(isInHistory))('[X5] release %s', (release) => {
   let loaded: Promise<ServerCode> | undefined
 
   it("as the server says that it has no passes, and names its fullness as today's does", async () => {
@@ -25,42 +26,38 @@ describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))('[X5] re
     await expect(put(storage, copyOf('first'))).rejects.toMatchObject({ reason: 'limit', refusal: 'bytes' })
   })
 
-  it.skipIf(isBefore(release, '0.15.0')).each(['page', 'server'])(
-    'as the %s replaces a pass, and deletes a room',
-    async (side) => {
-      loaded ??= loadServerCode(release)
-      const today = { askForPass }
-      const [pages, servers] =
-        side === 'page'
-          ? [await importRelease<typeof today>(release, ['src/mailbox/storage/pass.ts']), todaysServers]
-          : [today, await loaded]
-      const mailbox = { directory: newFolder() }
-      const server = await servers.createSignalingServer({ host: '127.0.0.1', port: 0, mailbox, revocable: true })
-      onTestFinished(() => server.close())
-      const [place, pass] = [{ url: server.url, room: privateRoom('1') }, '2'.repeat(32)]
-      const states = [await pages.askForPass({ ...place, token: '' })]
-      // That page cannot prove the secret, so a room's first pass needs a page of today.
-      if (side === 'page' && release === '0.15.0')
-        await expect(pages.askForPass({ ...place, token: '', next: pass })).rejects.toMatchObject({
-          name: 'MailboxError',
-          reason: 'denied',
-          message: expect.stringContaining('reload the page'),
-        })
-      states.push(await changePass(server.url, place.room, '', pass))
-      for (const asked of [{}, { token: pass, next: null }, { token: pass }])
-        states.push(await pages.askForPass({ ...place, token: '', ...asked }))
-      expect(states).toEqual(['none', 'fits', 'replaced', 'fits', 'deleted'])
-    },
-  )
+  it.each(['page', 'server'])('as the %s replaces a pass, and deletes a room', async (side) => {
+    loaded ??= loadServerCode(release)
+    const today = { askForPass }
+    const [pages, servers] =
+      side === 'page'
+        ? [await importRelease<typeof today>(release, ['src/mailbox/storage/pass.ts']), todaysServers]
+        : [today, await loaded]
+    const mailbox = { directory: newFolder() }
+    const server = await servers.createSignalingServer({ host: '127.0.0.1', port: 0, mailbox, revocable: true })
+    onTestFinished(() => server.close())
+    const [place, pass] = [{ url: server.url, room: privateRoom('1') }, '2'.repeat(32)]
+    const states = [await pages.askForPass({ ...place, token: '' })]
+    states.push(await changePass(server.url, place.room, '', pass))
+    for (const asked of [{}, { token: pass, next: null }, { token: pass }])
+      states.push(await pages.askForPass({ ...place, token: '', ...asked }))
+    expect(states).toEqual(['none', 'fits', 'replaced', 'fits', 'deleted'])
+  })
 
-  it('as the server answers a list that names the copies of its page', async () => {
+  it('as the server adds the copies that its page lacks to a list', async () => {
     loaded ??= loadServerCode(release)
     const mailbox = { directory: newFolder() }
     const server = await (await loaded).createSignalingServer({ host: '127.0.0.1', port: 0, mailbox })
     onTestFinished(() => server.close())
     const [storage, copy] = [httpStorage({ url: server.url, address: openRoom }), copyOf('first')]
     await put(storage, copy)
-    expect(await storage.listBeyond?.(box, [copyOf('other').id])).toEqual({ ids: [copy.id], copies: new Map() })
+    expect(await storage.listBeyond?.(box, [copyOf('other').id])).toEqual({
+      ids: [copy.id],
+      copies: new Map([[copy.id, copy.bytes]]),
+    })
+    // It does not say whether a keeper has the room, so the page may not show that copy.
+    expect(await firstList({ url: server.url, address: openRoom, box })).toBeUndefined()
+    expect(await storage.get(box, copy.id)).toEqual(copy.bytes)
   })
 
   it.each(['page', 'server'])("as the %s stores, replaces and is refused beside today's code", async (side) => {

@@ -1,16 +1,14 @@
-/** Pages of 0.15.0 and of today run one app's code for a barrier. Today's room has the defaults of `openRoom`. */
+/** Pages of the previous release and of today run one app's code for a barrier. Today's room has the defaults of `openRoom`. */
 import { describe, expect, it } from 'vitest'
 import { peerOf } from '../../src/client/entry-peer.js'
 import type { BarrierOptions, Room } from '../../src/index.js'
 import { Trace } from '../../src/simulation/doubles/trace.js'
 import { World } from '../../src/simulation/doubles/world.js'
-import { isInHistory } from './builds.js'
+import { isInHistory, previousRelease } from './builds.js'
 import { loadPeerCode, MixedRoom, today } from './mixed-room.js'
 
-const incompatible = { name: 'IncompatiblePeerError' }
-
 async function planRoom(options: Partial<BarrierOptions>) {
-  const older = await loadPeerCode('0.15.0')
+  const older = await loadPeerCode(previousRelease)
   const world = new World('mixed barriers', new Trace(null))
   const stage = new MixedRoom(world, 2)
   async function settle<T>(call: Promise<T>): Promise<T> {
@@ -34,23 +32,10 @@ async function planRoom(options: Partial<BarrierOptions>) {
         rooms.map(async (room) => (await room.barrier('b', { parties: 2, ...options }).wait({ value: 1 })).phase),
       ),
     )
-  return { world, settle, open, play }
+  return { open, play, settle, world }
 }
 
-describe.runIf(isInHistory('0.15.0'))('[F5][S19] a page of 0.15.0', () => {
-  it('keeps its phase while a page of `openRoom` is refused, and is refused once that page has gone on', async () => {
-    const { world, settle, open, play } = await planRoom({})
-    const [old, other] = [await open('old', 'old'), await open('other', 'old')]
-    const [ann, ben] = [await open('ann', 'openRoom'), await open('ben', 'openRoom')]
-    expect(await play(old, other)).toEqual([1, 1])
-    await expect(play(ann)).rejects.toMatchObject(incompatible)
-    expect(await play(old, other)).toEqual([2, 2])
-    for (const room of [old, other]) await settle(room.leave())
-    await world.run(3_000)
-    expect(await play(ann, ben)).toEqual([3, 3])
-    await expect(open('late', 'old')).rejects.toMatchObject(incompatible)
-  })
-
+describe.runIf(isInHistory(previousRelease))(`[F5][S19] a page of ${previousRelease}`, () => {
   it.each([
     ['join', {}],
     ['openRoom', { count: 'users', lasting: true }],
@@ -61,5 +46,21 @@ describe.runIf(isInHistory('0.15.0'))('[F5][S19] a page of 0.15.0', () => {
       [1, 1],
       [2, 2],
     ])
+  })
+
+  it("plays and votes under today's leader, and is refused once the room has used the newer rules without it", async () => {
+    const { open, play, settle, world } = await planRoom({})
+    const [ann, old] = [await open('ann', 'join'), await open('old', 'old')]
+    const state = async () => settle(ann.metrics())
+    expect(await play(ann, old)).toEqual([1, 1])
+    for (const { ballots } of [ann, old]) await settle(ballots.respond('', () => ({ vote: 'accept' })))
+    for (const { ballots } of [ann, old])
+      expect(await settle(ballots.propose('k', 1))).toMatchObject({ outcome: 'accepted', votes: { length: 2 } })
+    expect(await state()).toMatchObject({ role: 'leader', machineVersion: 9 })
+    await settle(old.leave())
+    await world.run(3_000)
+    expect(await play(ann, ann)).toEqual([2, 2])
+    expect(await state()).toMatchObject({ machineVersion: 10 })
+    await expect(open('late', 'old')).rejects.toMatchObject({ name: 'IncompatiblePeerError' })
   })
 })

@@ -1,17 +1,17 @@
 /**
  * Random games of a release's pages beside today's. This prints each event of one game:
- * `COMITY_TRACE=1 COMITY_TEST=all npx vitest run test/released/mixed-game.test.ts -t '0.15.0.* game 7$'`.
+ * `COMITY_TRACE=1 COMITY_TEST=all npx vitest run test/released/mixed-game.test.ts -t 'game 7$'`.
  */
 import process from 'node:process'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { isThorough } from '../thorough.js'
-import { isDue, isInHistory, oldestLive, releasesFrom } from './builds.js'
+import { isInHistory, previousRelease } from './builds.js'
 import { playMixedGame } from './mixed-game.js'
 import { loadPeerCode, type PeerCode, today } from './mixed-room.js'
 
 const print = process.env['COMITY_TRACE'] ? console.log : null
 
-for (const release of releasesFrom(oldestLive).filter(isDue))
+for (const release of [previousRelease])
   describe.runIf(isInHistory(release))(`pages of ${release} and of today`, () => {
     const seeds = Array.from({ length: isThorough ? 20 : 2 }, (_, i) => i + 1)
     let older: PeerCode

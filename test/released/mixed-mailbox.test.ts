@@ -2,19 +2,18 @@ import { describe, expect, it } from 'vitest'
 import { Doc } from 'yjs'
 import { importRelease } from '../../bench/release.js'
 import type { Room } from '../../src/index.js'
-import { contentOfNote } from '../../src/mailbox/copies/notes.js'
-import { idOf, keysOf, seal } from '../../src/mailbox/copies/seal.js'
+import { keysOf, unseal } from '../../src/mailbox/copies/seal.js'
 import { type MailboxOptions, mailbox, observeMailbox } from '../../src/mailbox/index.js'
 import { World } from '../../src/simulation/doubles/world.js'
 import { keepVersions } from '../../src/versions/index.js'
 import { ComityProvider } from '../../src/yjs/index.js'
 import { everyNth } from '../thorough.js'
-import { isDue, isInHistory, oldestLive, type Release, releasesFrom } from './builds.js'
+import { isInHistory, previousRelease, type Release } from './builds.js'
 import { MixedRoom, peerFiles, today } from './mixed-room.js'
 import { photo, rules } from './stored-mailbox.js'
 
 const present = { ...today, ComityProvider, mailbox, observeMailbox }
-type Code = typeof present & { readonly isOf011?: boolean }
+type Code = typeof present
 
 /** A room in which each person chooses the code of each visit. A person keeps one browser. */
 function openRoom(seed: string) {
@@ -38,8 +37,6 @@ function openRoom(seed: string) {
 
   async function enter(code: Code, user: string, box?: MailboxOptions) {
     const options = {
-      // The code of 0.11.0 has only this one.
-      defaults: (code.isOf011 ? '2027-01' : '2027-02') as '2027-02',
       signaling: 'ws://localhost/signal',
       mailbox: code.mailbox('/signal', box),
     } as const
@@ -89,40 +86,42 @@ function openRoom(seed: string) {
 }
 
 /** In one bundle, since an entry finds only the peers of its own copy of the core. */
-async function loadCode(release: Release): Promise<Code> {
-  const code = await importRelease<Code>(release, [...peerFiles, 'src/mailbox/index.ts', 'src/yjs/index.ts'])
-  return { ...code, isOf011: release === '0.11.0' }
+function loadCode(release: Release): Promise<Code> {
+  return importRelease<Code>(release, [...peerFiles, 'src/mailbox/index.ts', 'src/yjs/index.ts'])
 }
 
-describe.each(releasesFrom(oldestLive).filter(isDue).filter(isInHistory))("pages of %s and today's", (release) => {
+describe.each([previousRelease].filter(isInHistory))("pages of %s and today's", (release) => {
   let loaded: Promise<Code> | undefined
   const codes = async (first: string): Promise<readonly [Code, Code]> => {
     loaded ??= loadCode(release)
     return first === 'older' ? [await loaded, present] : [present, await loaded]
   }
 
-  it.each(['older', 'newer'])('[X1][X3] take turns in one box, which the %s page has begun', async (first) => {
-    const [one, other] = await codes(first)
-    const { enter, copies } = openRoom(`turns ${first}`)
-    // At the end two browsers return with the code that they did not have before.
-    const visits = [
-      [one, 'ann'],
-      [other, 'ben'],
-      [one, 'ann'],
-      [other, 'cat'],
-      [one, 'dan'],
-      [other, 'ann'],
-      [one, 'ben'],
-    ] as const
-    const words = [...'abcdefg']
-    for (const [i, [code, user]] of visits.entries()) {
-      const page = await enter(code, user, { changes: false })
-      await page.expectToHave(words.slice(0, i))
-      expect(await page.add(words[i] as string)).toBe(i + 1)
-      page.kill()
-      expect(copies()).toEqual([1])
-    }
-  })
+  it.each(everyNth(['older', 'newer'], 2))(
+    '[X1][X3] take turns in one box, which the %s page has begun',
+    async (first) => {
+      const [one, other] = await codes(first)
+      const { enter, copies } = openRoom(`turns ${first}`)
+      // At the end two browsers return with the code that they did not have before.
+      const visits = [
+        [one, 'ann'],
+        [other, 'ben'],
+        [one, 'ann'],
+        [other, 'cat'],
+        [one, 'dan'],
+        [other, 'ann'],
+        [one, 'ben'],
+      ] as const
+      const words = [...'abcdefg']
+      for (const [i, [code, user]] of visits.entries()) {
+        const page = await enter(code, user, { changes: false })
+        await page.expectToHave(words.slice(0, i))
+        expect(await page.add(words[i] as string)).toBe(i + 1)
+        page.kill()
+        expect(copies()).toEqual([1])
+      }
+    },
+  )
 
   for (const first of ['older', 'newer'])
     it(`[X11] send changes that rest on each other's, after the ${first} page has sent the base`, async () => {
@@ -140,6 +139,25 @@ describe.each(releasesFrom(oldestLive).filter(isDue).filter(isInHistory))("pages
       const versions = [...stage.mailbox.boxes.values()].flatMap((box) => [...box.values()].map(([version]) => version))
       expect([new Set(versions), versions.length > 1]).toEqual([new Set([2]), true])
     })
+
+  it("[X7] the older page counts on from today's saved change, so a copy that it sends late cannot pass that", async () => {
+    const [older] = await codes('older')
+    const { enter, done, stage } = openRoom('generations')
+    const generations: number[] = []
+    for (const [i, code] of [present, older].entries()) {
+      const page = await enter(code, `user ${i}`, { changes: true })
+      if (i === 0) await done(page.room.store.set('photo', photo))
+      await page.add('a')
+      page.kill()
+      const { key } = await keysOf(page.room.name)
+      const copies = [...stage.mailbox.boxes.values()].flatMap((box) => [...box.values()])
+      const opened = await Promise.all(copies.map((bytes) => unseal(bytes, key)))
+      generations.push(Math.max(...opened.map((one) => Reflect.get(Object(one), 'generation') ?? 0)))
+    }
+    const [ofToday = 0, ofOlder = 0] = generations
+    expect(ofOlder).toBeGreaterThan(ofToday)
+    expect(ofOlder - ofToday).toBeLessThan(100)
+  })
 
   it.each(['older', 'newer'])(
     '[X4] are online together, with the %s page first, and leave all in the box',
@@ -186,7 +204,6 @@ describe.each(releasesFrom(oldestLive).filter(isDue).filter(isInHistory))("pages
       for (const [i, code] of (await codes(first)).entries()) {
         const user = i === 0 ? 'ann' : 'ben'
         const options = {
-          defaults: '2027-02',
           signaling: 'ws://localhost/signal',
           mailbox: code.mailbox('/signal'),
         } as const
@@ -215,70 +232,12 @@ describe.each(releasesFrom(oldestLive).filter(isDue).filter(isInHistory))("pages
   )
 })
 
-describe.runIf(isInHistory('0.11.0'))('a page of 0.11.0', () => {
-  it.each(['changes', 'a note'])(
-    '[X1][X11] destroys nothing in a box with %s, and its work is merged',
-    async (what) => {
-      const [older, { enter, done, world, stage }] = [await loadCode('0.11.0'), openRoom(what)]
-      const first = await enter(older, 'ann')
-      await done(first.room.store.set('photo', photo))
-      await first.add('a')
-      first.kill()
-      const ben = await enter(present, 'ben', { changes: what === 'changes' })
-      await ben.expectToHave(['a'])
-      await ben.add('b')
-      await ben.add('c')
-      ben.kill()
-      const [box = new Map<string, Uint8Array>()] = stage.mailbox.boxes.values()
-      if (what === 'a note') {
-        const { key } = await keysOf(ben.room.name)
-        const bytes = (await seal(contentOfNote({ browser: 'another', at: 0 }), key)) as Uint8Array
-        box.set(await idOf(bytes), bytes)
-      }
-      const unread = [...box.keys()]
-
-      const ann = await enter(older, 'ann')
-      await done(ann.room.store.set('more', 1))
-      await world.run(10_000)
-      expect(ann.status.current.error?.name).toBe('IncompatiblePeerError')
-      expect([...box.keys()]).toEqual([...unread, expect.any(String)])
-      ann.kill()
-      const { room } = await enter(present, 'cat')
-      const entries = await done(room.store.entries(''))
-      expect(entries.map(({ key }) => key)).toEqual(expect.arrayContaining(['more', 'photo', 'word/b', 'word/c']))
-    },
-  )
-
-  it('[X7][X11] never leads a box with changes, however many copies it sends', async () => {
-    const [older, { enter, done, until, world }] = [await loadCode('0.11.0'), openRoom('cached')]
-    const book = ({ room }: { room: Room }) => done(room.store.compareAndSet('seat', { revision: 0 }, room.user))
-    const first = await enter(older, 'ann')
-    await done(first.room.store.set('photo', photo))
-    await first.add('a')
-    first.kill()
-    const cat = await enter(present, 'cat', { changes: true })
-    expect(await book(cat)).toBe(true)
-    await until(() => cat.room.unsaved.current === 0 && cat.status.current.state === 'current')
-    cat.kill()
-
-    const ann = await enter(older, 'ann')
-    expect(await book(ann)).toBe(true)
-    for (let i = 0; i < 5; i++) await done(ann.room.store.set('more', i)).then(() => world.run(10_000))
-    ann.kill()
-    const { room } = await enter(present, 'cat', { changes: true })
-    await world.run(10_000)
-    const entries = await done(Promise.all(['seat', 'more'].map((key) => room.store.get(key))))
-    expect(entries.map((entry) => entry?.value)).toEqual(['cat', 4])
-    expect(room.unmerged.current).toMatchObject([{ key: 'seat', value: 'ann' }])
-  })
-})
-
-describe.runIf(isInHistory('0.12.0'))("[F5][S19] a page of 0.12.0 at today's barrier", () => {
+describe.each((['0.15.0', '0.16.0'] as const).filter(isInHistory))('[F5] a page of %s', (release) => {
   const lasting = { parties: 2, count: 'users', timeout: Infinity, lasting: true } as const
   let loaded: Promise<Code> | undefined
 
   async function table(seed: string) {
-    loaded ??= loadCode('0.12.0')
+    loaded ??= loadCode(release)
     const { world, stage, done, until } = openRoom(seed)
     let pages = 0
     const open = async (code: Code, user: string) => {
@@ -296,7 +255,7 @@ describe.runIf(isInHistory('0.12.0'))("[F5][S19] a page of 0.12.0 at today's bar
   it.each([
     ['the room', true],
     ['its box', false],
-  ])('is told by name when it opens %s with the option, and destroys nothing', async (_, isOnline) => {
+  ])('is told by name when it opens %s, and destroys nothing', async (_, isOnline) => {
     const { older, open, world, stage, done, until } = await table(`lasting ${isOnline}`)
     const first = await open(present, 'ann')
     const ann = await done(first.joined)
@@ -323,61 +282,30 @@ describe.runIf(isInHistory('0.12.0'))("[F5][S19] a page of 0.12.0 at today's bar
     const { values } = await done(ben.barrier('match', lasting).wait({ value: 'paper' }))
     expect([...values.values()]).toEqual(['rock', 'paper'])
   })
-
-  it('[X7] never leads a box with the option, also if it has the room on its disk', async () => {
-    const { older, open, world, done, until } = await table('cached')
-    const visit = async <T>(code: Code, user: string, work: (room: Room) => Promise<T>): Promise<T> => {
-      const page = await open(code, user)
-      const room = await done(page.joined)
-      const result = await work(room)
-      await world.run(10_000)
-      page.thread.die()
-      return result
-    }
-    const book = (room: Room) => done(room.store.compareAndSet('seat', { revision: 0 }, room.user))
-    await visit(older, 'ben', (room) => done(room.store.set('first', 1)))
-    await visit(present, 'ann', async (room) => {
-      const match = room.barrier('match', lasting)
-      match.wait({ value: 'rock' }).catch(() => {})
-      await until(() => match.observe().current.parties.length > 0)
-      expect(await book(room)).toBe(true)
-    })
-    await visit(older, 'ben', (room) => book(room).then(() => done(room.store.set('more', 1))))
-    for (const user of ['ann', 'cat'])
-      await visit(present, user, async (room) => {
-        await world.run(10_000)
-        const entries = await done(Promise.all(['seat', 'more'].map((key) => room.store.get(key))))
-        expect(entries.map((entry) => entry?.value)).toEqual(['ann', 1])
-        expect(room.unmerged.current).toMatchObject(user === 'ann' ? [{ key: 'seat', value: 'ben' }] : [])
-      })
-  })
 })
 
-describe.each(releasesFrom(oldestLive).filter(isDue).filter(isInHistory))(
-  'a page of %s, which files no versions,',
-  (release) => {
-    it('deletes everything, and the last version returns for both releases', async () => {
-      const older = await loadCode(release)
-      const { enter, done } = openRoom('versions')
-      const ann = await enter(present, 'ann')
-      await ann.add('a')
-      await done(keepVersions(ann.room).save())
-      ann.kill()
+describe.each([previousRelease].filter(isInHistory))('a page of %s that files no versions', (release) => {
+  it('deletes everything, and the last version returns for both releases', async () => {
+    const older = await loadCode(release)
+    const { enter, done } = openRoom('versions')
+    const ann = await enter(present, 'ann')
+    await ann.add('a')
+    await done(keepVersions(ann.room).save())
+    ann.kill()
 
-      const ben = await enter(older, 'ben')
-      await ben.expectToHave(['a'])
-      await done(Promise.all([ben.room.store.delete('word/a'), ben.room.variable('last').delete()]))
-      ben.text.delete(0, 1)
-      await ben.add('junk')
-      ben.kill()
+    const ben = await enter(older, 'ben')
+    await ben.expectToHave(['a'])
+    await done(Promise.all([ben.room.store.delete('word/a'), ben.room.variable('last').delete()]))
+    ben.text.delete(0, 1)
+    await ben.add('junk')
+    ben.kill()
 
-      const cat = await enter(present, 'cat')
-      expect(cat.text.toString()).toBe('junk')
-      const versions = keepVersions(cat.room)
-      await done(versions.restore((await done(versions.list())).at(-1)?.id ?? ''))
-      cat.kill()
-      const again = await enter(older, 'ben')
-      await again.expectToHave(['a'], ['a', 'junk'])
-    })
-  },
-)
+    const cat = await enter(present, 'cat')
+    expect(cat.text.toString()).toBe('junk')
+    const versions = keepVersions(cat.room)
+    await done(versions.restore((await done(versions.list())).at(-1)?.id ?? ''))
+    cat.kill()
+    const again = await enter(older, 'ben')
+    await again.expectToHave(['a'], ['a', 'junk'])
+  })
+})

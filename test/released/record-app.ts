@@ -1,6 +1,6 @@
 /**
- * Records the links, keys and names that `openRoom` of a release from 0.15.0 on writes, for `stored-app.test.ts`:
- * `node scripts/run.mjs test/released/record-app.ts VERSION`. It never overwrites a recording.
+ * Records the links, keys and names that `openRoom` of a release from 0.16.0 on writes, for `stored-app.test.ts`:
+ * `node --import ./scripts/resolve.ts test/released/record-app.ts VERSION`. It never overwrites a recording.
  */
 import { writeFileSync } from 'node:fs'
 import process from 'node:process'
@@ -8,7 +8,9 @@ import { gzipSync } from 'node:zlib'
 import { JSDOM } from 'jsdom'
 import { releaseNamed } from '../../bench/release.js'
 import type * as App from '../../src/app/index.js'
-import type { openLook } from '../../src/app/versions/look-tab.js'
+import type { noteRemoved } from '../../src/app/link/history.js'
+import type { noteDeclined } from '../../src/app/link/known-rooms.js'
+import type { closeLook, openLook } from '../../src/app/versions/look-tab.js'
 import type { Room, roomAddress } from '../../src/index.js'
 import type { keepVersions } from '../../src/versions/index.js'
 import { loadPageCode } from './mailbox-code.js'
@@ -39,6 +41,15 @@ export interface RecordedApp {
     /** The storages of a browser whose tab has made a room, and has no work in it. */
     readonly justMade: { readonly local: Texts; readonly session: Texts }
   }
+  /** From 0.16.0 on. */
+  readonly marks?: {
+    /** The `sessionStorage` of the tab that looked, after a restore and **Close**. **Undo** leads to `errands`. */
+    readonly restored: Texts
+    /** The `sessionStorage` of a tab that has removed `shopping`. */
+    readonly removed: Texts
+    /** The `localStorage` of `justMade`, after **I have a link**. */
+    readonly declined: Texts
+  }
 }
 
 /** `becomeAnotherInTab` is what the bar's button calls. */
@@ -46,6 +57,9 @@ type More = typeof App & {
   roomAddress: typeof roomAddress
   keepVersions: typeof keepVersions
   openLook: typeof openLook
+  closeLook: typeof closeLook
+  noteDeclined: typeof noteDeclined
+  noteRemoved: typeof noteRemoved
   becomeAnotherInTab(address: string): unknown
 }
 
@@ -53,7 +67,9 @@ const release = releaseNamed(process.argv[2] ?? '')
 const code = await loadPageCode<More>(
   release,
   'src/app/index.ts',
-  'src/app/person.ts',
+  'src/app/link/history.ts',
+  'src/app/link/known-rooms.ts',
+  'src/app/people/person.ts',
   'src/app/versions/look-tab.ts',
   'src/versions/index.ts',
 )
@@ -71,8 +87,8 @@ async function visit(
   sessionStorage = newStorage(),
 ) {
   const { window } = new JSDOM('', { url: new URL(url, 'https://app.test').href })
-  const { location, history } = window
-  Object.assign(globalThis, { location, history, localStorage, sessionStorage, addEventListener() {} })
+  const { document, location, history } = window
+  Object.assign(globalThis, { document, location, history, localStorage, sessionStorage, addEventListener() {} })
   const page = trip.network.page(browsers.get(localStorage))
   const installation = page.install()
   const room = await code.openRoom('trip', { bar: false, mailbox: code.mailbox(trip.storage), askName: () => answer })
@@ -119,6 +135,13 @@ const looking = newStorage()
 Object.assign(globalThis, { sessionStorage: looking, window: { open: () => null }, location: { reload() {} } })
 code.openLook(`comity:look/${address}`, version.id, version.at)
 
+const [restored, removed, declined] = [newStorage(), newStorage(), Object.assign(newStorage(), { ...tablet })]
+Object.assign(globalThis, { sessionStorage: restored, localStorage: declined })
+code.closeLook(`comity:look/${address}`, { ...version, isNewTab: false }, version.id)
+Object.assign(globalThis, { sessionStorage: removed })
+code.noteRemoved(link.slice(-40))
+code.noteDeclined(made.link.slice(-40))
+
 const recorded: RecordedApp = {
   copies: trip.copies,
   link,
@@ -131,5 +154,6 @@ const recorded: RecordedApp = {
     looking: { ...ann.tab, ...looking } as Texts,
     justMade: { local: { ...tablet } as Texts, session: made.tab },
   },
+  marks: { restored: { ...ann.tab, ...restored }, removed: { ...removed }, declined: { ...declined } },
 }
 writeFileSync(new URL(`app-${release}.json.gz`, import.meta.url), gzipSync(JSON.stringify(recorded)), { flag: 'wx' })

@@ -1,6 +1,6 @@
 /**
  * Records rooms with open barriers and an open ballot, as a release from 0.15.0 on stores them, for
- * `stored-barriers.test.ts`: `node scripts/run.mjs test/released/record-barriers.ts VERSION`. It never overwrites a recording.
+ * `stored-barriers.test.ts`: `node --import ./scripts/resolve.ts test/released/record-barriers.ts VERSION`. It never overwrites a recording.
  */
 import { writeFileSync } from 'node:fs'
 import process from 'node:process'
@@ -40,8 +40,9 @@ async function record(call: 'openRoom' | 'join'): Promise<Copies> {
   const pages: TestPage[] = []
 
   async function enter(user: string): Promise<Room> {
-    const { location, history, localStorage, sessionStorage } = new JSDOM('', { url: 'https://app.test' }).window
-    Object.assign(globalThis, { location, history, localStorage, sessionStorage, addEventListener() {} })
+    const { document, location, history, localStorage, sessionStorage } = new JSDOM('', { url: 'https://app.test' })
+      .window
+    Object.assign(globalThis, { document, location, history, localStorage, sessionStorage, addEventListener() {} })
     const page = trip.network.page(user)
     pages.push(page)
     const installation = page.install()

@@ -1,6 +1,6 @@
 /**
  * Records what the servers of a release of `builds.ts` store for mailboxes, for `stored-boxes.test.ts`:
- * `node scripts/run.mjs test/released/record-boxes.ts VERSION`. It never overwrites a recording.
+ * `node --import ./scripts/resolve.ts test/released/record-boxes.ts VERSION`. It never overwrites a recording.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

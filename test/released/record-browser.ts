@@ -1,6 +1,6 @@
 /**
  * Records what a browser keeps beside its log, for `stored-browser.test.ts`:
- * `node scripts/run.mjs test/released/record-browser.ts VERSION`. It never overwrites a recording.
+ * `node --import ./scripts/resolve.ts test/released/record-browser.ts VERSION`. It never overwrites a recording.
  */
 import { writeFileSync } from 'node:fs'
 import process from 'node:process'

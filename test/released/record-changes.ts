@@ -1,6 +1,6 @@
 /**
  * Records the changes, parts and notes that a release from 0.12.0 on writes, for `stored-changes.test.ts`:
- * `node scripts/run.mjs test/released/record-changes.ts VERSION`. It never overwrites a recording.
+ * `node --import ./scripts/resolve.ts test/released/record-changes.ts VERSION`. It never overwrites a recording.
  */
 import { writeFileSync } from 'node:fs'
 import process from 'node:process'

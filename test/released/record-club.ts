@@ -1,6 +1,6 @@
 /**
  * Records what partitions, deploys and `forget()` leave in the directories of two Node peers, for `club.test.ts`:
- * `node scripts/run.mjs test/released/record-club.ts VERSION`. It never overwrites a recording.
+ * `node --import ./scripts/resolve.ts test/released/record-club.ts VERSION`. It never overwrites a recording.
  */
 import { deepStrictEqual, ok } from 'node:assert'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

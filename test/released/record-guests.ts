@@ -1,6 +1,6 @@
 /**
  * Records a room with tickets, a game with secret dice and a deleted game, the `localStorage` of its guests, and samples
- * of their messages, for `stored-guests.test.ts`: `node scripts/run.mjs test/released/record-guests.ts VERSION`. It
+ * of their messages, for `stored-guests.test.ts`: `node --import ./scripts/resolve.ts test/released/record-guests.ts VERSION`. It
  * never overwrites a recording.
  */
 import { rejects } from 'node:assert'

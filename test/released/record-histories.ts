@@ -1,19 +1,25 @@
 /**
- * Records whole browsers of 0.15.0, with their box, in the modes that later releases lack: for
- * `stored-histories.test.ts` and `src/mailbox/reading/saved.test.ts`.
- * `node scripts/run.mjs test/released/record-histories.ts`. It never overwrites a recording.
+ * Records whole browsers with their box, for `stored-histories.test.ts` and `src/mailbox/reading/saved.test.ts`. Those of
+ * 0.15.0 are in the modes that later releases lack.
+ * `node --import ./scripts/resolve.ts test/released/record-histories.ts VERSION`. It never overwrites a recording.
  */
 import { writeFileSync } from 'node:fs'
+import process from 'node:process'
 import { serialize } from 'node:v8'
 import { gzipSync } from 'node:zlib'
+import { JSDOM } from 'jsdom'
+import { releaseNamed } from '../../bench/release.js'
 import type { JoinOptions } from '../../src/client/options.js'
 import type { Room } from '../../src/client/room.js'
+import type { editKey } from '../../src/client/store/edit.js'
+import type { bind } from '../../src/forms/index.js'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { doublesOf } from '../../src/testing/doubles.js'
 import type { TestPage } from '../../src/testing/index.js'
+import type { keepVersions } from '../../src/versions/index.js'
 import { loadPageCode } from './mailbox-code.js'
 import { type Device, readDevice } from './stored-devices.js'
-import { rules, Trip } from './stored-mailbox.js'
+import { formHtml, photo, rules, Trip } from './stored-mailbox.js'
 
 /** A private room `trip`, after all its pages have ended. */
 export interface History {
@@ -28,12 +34,23 @@ export interface History {
   readonly token: number
 }
 
-export type HistoryName = keyof typeof recorded
+export type HistoryName =
+  keyof Awaited<ReturnType<typeof recordOldModes>> | keyof Awaited<ReturnType<typeof recordWork>>
 
-const code = await loadPageCode<{ doublesOf: typeof doublesOf }>('0.15.0', 'src/testing/doubles.ts')
+type More = {
+  bind: typeof bind
+  doublesOf: typeof doublesOf
+  editKey: typeof editKey
+  keepVersions: typeof keepVersions
+}
+
+const release = releaseNamed(process.argv[2] ?? '')
+const later = release === '0.15.0' ? [] : ['src/client/store/edit.ts', 'src/forms/index.ts', 'src/versions/index.ts']
+const code = await loadPageCode<More>(release, 'src/testing/doubles.ts', ...later)
 const secret = await code.createSecret('trip')
 /** With this date a page has no witness, so it decides offline. */
 const ofJanuary = { defaults: '2027-01', mailbox: code.mailbox('/signal') }
+const withMailbox = { mailbox: code.mailbox('/signal') }
 
 class Recorder {
   readonly trip = new Trip(code, {}, { seed: 'recorded' })
@@ -136,7 +153,124 @@ async function fillTogether(recorder: Recorder): Promise<Room> {
   return ann
 }
 
-const recorded = {
+/** Ann uses each kind of control. */
+async function fillForm({ trip }: Recorder, room: Room): Promise<void> {
+  const { window } = new JSDOM(`<form>${formHtml}</form>`)
+  const { document, AbortController, InputEvent, MutationObserver, getComputedStyle } = window
+  Object.assign(globalThis, { window, document, MutationObserver, getComputedStyle })
+  const form = document.forms[0] as HTMLFormElement
+  // jsdom's listeners take only its own signals.
+  const ofNode = globalThis.AbortController
+  globalThis.AbortController = AbortController
+  const end = code.bind(form, room, 'form/')
+  globalThis.AbortController = ofNode
+  await trip.network.settle()
+  for (const [selector, change] of Object.entries({
+    '[name=note]': { value: 'By train' },
+    '[name=nights]': { value: '3' },
+    '[name=paid]': { checked: true },
+    '[value=tent]': { checked: true },
+    '[value=second]': { checked: true },
+    '[name=city]': { value: 'Porto' },
+    '[value=sun]': { selected: true },
+    '[name=who]': { value: 'Ann' },
+    '[value=vegan]': { checked: true },
+  })) {
+    const control = Object.assign(form.querySelector(selector) as Element, change).closest('input,select')
+    for (const type of ['input', 'change']) control?.dispatchEvent(new InputEvent(type, { bubbles: true }))
+    await trip.network.settle()
+  }
+  end()
+}
+
+const setTitle = (room: Room) => room.variable('title').set(`of ${room.user}`)
+
+/** Ann's page shows the saved `title`. She loses her line, and changes it after `before`. Then all pages end. */
+async function setTitleApart(
+  recorder: Recorder,
+  line: 'offline' | 'silent',
+  before?: () => Promise<void>,
+): Promise<void> {
+  await recorder.visit('cat', setTitle)
+  const room = await recorder.enter('ann')
+  await recorder.trip.done(room.variable('title').loaded)
+  await recorder.network.advance(3_000)
+  code.doublesOf(recorder.network).setLine('ann', line)
+  await before?.()
+  await recorder.trip.done(setTitle(room))
+  await recorder.network.advance(200)
+  await recorder.crash()
+}
+
+function setTitleOffline(recorder: Recorder): Promise<void> {
+  return setTitleApart(recorder, 'offline', async () => {
+    await recorder.trip.done(setTitle(await recorder.enter('ben')))
+    await recorder.network.advance(10_000)
+  })
+}
+
+/** Ann is offline when she deletes the room's only key, so its last version waits in her browser. */
+async function deleteOffline(recorder: Recorder): Promise<void> {
+  const { trip, network } = recorder
+  const room = await recorder.enter('ann')
+  const versions = code.keepVersions(room)
+  await trip.done(Promise.all([versions.ready, room.store.set('plan', 'draft')]))
+  await trip.done(versions.save())
+  await network.advance(60_000)
+  network.goOffline('ann')
+  await trip.done(room.store.set('plan', 'The key is under the mat. '.repeat(10)))
+  await trip.done(room.store.delete('plan'))
+  await network.advance(1_000)
+  await recorder.crash()
+}
+
+/** From 0.16.0 on. Each room has a mailbox. */
+const recordWork = async () => ({
+  /** Ann and Ben have filled the room in turn. */
+  inTurn: await record(withMailbox, async (recorder) => {
+    for (const user of ['ann', 'ben']) await recorder.visit(user, (room) => fill(recorder, room))
+  }),
+  /** Ann has stored `photo`. Her letter has its `configuration`. */
+  photo: await record(withMailbox, (recorder) => recorder.visit('ann', (room) => room.store.set('photo', photo))),
+  /** `formHtml` was bound to `form/`. */
+  form: await record(withMailbox, async (recorder) => {
+    await fillForm(recorder, await recorder.enter('ann'))
+    await recorder.network.advance(10_000)
+  }),
+  /** Ben has saved a `title` while Ann was offline. Hers is later, and its time says that she was apart. */
+  offlineTitle: await record(withMailbox, setTitleOffline),
+  /** Her page did not know that its line was dead, so only her mark's `since` says that her value is unsent. */
+  unsentTitle: await record(withMailbox, async (recorder) => {
+    await setTitleApart(recorder, 'silent')
+    await recorder.visit('ben', setTitle)
+  }),
+  /** Ann has returned from `offlineTitle`, and Ben's `set` has ended her `editKey` of `note`. Both her values are listed. */
+  listed: await record(withMailbox, async (recorder) => {
+    const { trip, network } = recorder
+    await setTitleOffline(recorder)
+    network.goOnline('ann')
+    const [ann, ben] = [await recorder.enter('ann'), await recorder.enter('ben')]
+    await trip.done(ann.variable('title').loaded)
+    const edit = code.editKey<string>(ann.store, 'note')
+    edit.update(() => 'Do not send the invoice')
+    await network.settle()
+    await trip.done(ben.store.set('note', 'of Ben'))
+    await trip.until(() => ann.unmerged.current.length === 2)
+    await network.advance(10_000)
+  }),
+  /** Her browser has `version:ID` and `version:known`. */
+  waitingVersion: await record(withMailbox, deleteOffline),
+  /** The same, but Ben has since deleted all versions, so their index has a `deletedAt`. */
+  outdatedVersion: await record(withMailbox, async (recorder) => {
+    await deleteOffline(recorder)
+    await recorder.visit('ben', async (room) => {
+      const versions = code.keepVersions(room)
+      await versions.delete((await versions.list()).map(({ id }) => id))
+    })
+  }),
+})
+
+const recordOldModes = async () => ({
   /** `join` without `defaults` and without a mailbox. Ann and Ben have filled the room, and both vote. */
   plain: await record({}, fillTogether),
   /** The same with a mailbox, which has no witness and no `changes`. It lacks the last write, `unsent`. */
@@ -167,6 +301,8 @@ const recorded = {
     await recorder.network.advance(3 * 3_600_000)
     await recorder.workOffline(async (room) => [await vote(room), await vote(room)])
   }),
-}
+})
+
+const recorded = await (release === '0.15.0' ? recordOldModes : recordWork)()
 // IndexedDB stores a structured clone too, and each later Node reads this form.
-writeFileSync(new URL('histories-0.15.0.v8.gz', import.meta.url), gzipSync(serialize(recorded)), { flag: 'wx' })
+writeFileSync(new URL(`histories-${release}.v8.gz`, import.meta.url), gzipSync(serialize(recorded)), { flag: 'wx' })

@@ -1,6 +1,6 @@
 /**
  * Records a keeper's directory with Yjs documents, and an export of them, for `kept.test.ts`:
- * `node scripts/run.mjs test/released/record-kept.ts VERSION`. It never overwrites a recording.
+ * `node --import ./scripts/resolve.ts test/released/record-kept.ts VERSION`. It never overwrites a recording.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

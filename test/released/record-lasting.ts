@@ -1,6 +1,6 @@
 /**
  * Records the sealed copies with lasting votes that a release from 0.13.0 on writes, for `stored-lasting.test.ts`:
- * `node scripts/run.mjs test/released/record-lasting.ts VERSION`. It never overwrites a recording.
+ * `node --import ./scripts/resolve.ts test/released/record-lasting.ts VERSION`. It never overwrites a recording.
  */
 import { writeFileSync } from 'node:fs'
 import process from 'node:process'

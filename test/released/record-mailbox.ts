@@ -1,6 +1,6 @@
 /**
  * Records the sealed copies that a release of `builds.ts` writes, for `stored-mailbox.test.ts`:
- * `node scripts/run.mjs test/released/record-mailbox.ts VERSION`. It never overwrites a recording.
+ * `node --import ./scripts/resolve.ts test/released/record-mailbox.ts VERSION`. It never overwrites a recording.
  */
 import { writeFileSync } from 'node:fs'
 import process from 'node:process'

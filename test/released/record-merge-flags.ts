@@ -1,6 +1,6 @@
 /**
  * Records a browser's record of merges with `isLarge` and with `isNewcomer`, for `stored-merge.test.ts`:
- * `node scripts/run.mjs test/released/record-merge-flags.ts VERSION`. It never overwrites a recording.
+ * `node --import ./scripts/resolve.ts test/released/record-merge-flags.ts VERSION`. It never overwrites a recording.
  */
 import { writeFileSync } from 'node:fs'
 import process from 'node:process'

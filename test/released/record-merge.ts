@@ -1,6 +1,6 @@
 /**
  * Records what a browser keeps of a merge that was cut off, for `stored-merge.test.ts`:
- * `node scripts/run.mjs test/released/record-merge.ts VERSION`. It never overwrites a recording.
+ * `node --import ./scripts/resolve.ts test/released/record-merge.ts VERSION`. It never overwrites a recording.
  */
 import { writeFileSync } from 'node:fs'
 import process from 'node:process'

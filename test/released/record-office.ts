@@ -1,6 +1,6 @@
 /**
  * Records a server's directory with removals, tickets, a document with a gap and a game, for `stored-office.test.ts`:
- * `node scripts/run.mjs test/released/record-office.ts VERSION`. It never overwrites a recording.
+ * `node --import ./scripts/resolve.ts test/released/record-office.ts VERSION`. It never overwrites a recording.
  */
 import { rejects } from 'node:assert'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

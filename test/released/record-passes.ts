@@ -1,6 +1,6 @@
 /**
- * Records what servers and a browser of a release from 0.15.0 on store of passes, for `stored-passes.test.ts`:
- * `node scripts/run.mjs test/released/record-passes.ts VERSION`. It never overwrites a recording.
+ * Records what servers and a browser of a release from 0.16.0 on store of passes, for `stored-passes.test.ts`:
+ * `node --import ./scripts/resolve.ts test/released/record-passes.ts VERSION`. It never overwrites a recording.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,7 +15,7 @@ import type { linkTo } from '../../src/app/link/links.js'
 import type { roomAddress } from '../../src/client/secret.js'
 import type { mailbox } from '../../src/mailbox/index.js'
 import type { askForPass } from '../../src/mailbox/storage/pass.js'
-import { addressProvedBy, proofOf } from '../../src/shared/secret-proof.js'
+import { addressProvedBy, type proofOf } from '../../src/shared/secret-proof.js'
 import type { ServerCode } from './mailbox-code.js'
 import type { Texts } from './record-app.js'
 import { copyOf, openObjectStorage, packDirectory, put } from './stored-boxes.js'
@@ -38,6 +38,13 @@ export interface RecordedPasses {
   readonly directory: Readonly<Record<string, string>>
   /** A Durable Object's SQLite file, in base64. */
   readonly database: string
+  /** From 0.16.0 on. */
+  readonly more?: {
+    /** What the first change of the pass of `replaced` has sent. */
+    readonly proof: string
+    /** The `localStorage` of a browser that has had the first link of `replaced`, and has asked the server since. */
+    readonly shutOut: Texts
+  }
 }
 
 type Code = ServerCode &
@@ -46,19 +53,21 @@ type Code = ServerCode &
     askForPass: typeof askForPass
     linkTo: typeof linkTo
     mailbox: typeof mailbox
+    proofOf: typeof proofOf
     roomAddress: typeof roomAddress
   }
 
 const release = releaseNamed(process.argv[2] ?? '')
 const code = await importRelease<Code>(release, [
   ...['cloudflare', 'signaling', 'mailbox'].map((entry) => `src/${entry}/index.ts`),
-  ...['door', 'links', 'rooms'].map((name) => `src/app/${name}.ts`),
+  ...['door', 'links', 'known-rooms'].map((name) => `src/app/link/${name}.ts`),
   'src/client/secret.ts',
   'src/mailbox/storage/http.ts',
   'src/mailbox/storage/pass.ts',
+  'src/shared/secret-proof.ts',
 ])
-const { localStorage, sessionStorage, location } = new JSDOM('', { url: 'https://app.test' }).window
-for (const [name, value] of Object.entries({ localStorage, sessionStorage }))
+const { document, localStorage, sessionStorage, location } = new JSDOM('', { url: 'https://app.test' }).window
+for (const [name, value] of Object.entries({ document, localStorage, sessionStorage }))
   Object.defineProperty(globalThis, name, { value })
 
 const known = await code.makeRoom('trip')
@@ -77,21 +86,22 @@ const folder = mkdtempSync(join(tmpdir(), 'comity-record-'))
 const [directory, database] = [join(folder, 'boxes'), join(folder, 'object.sqlite')]
 const server = await code.createSignalingServer({ host: '127.0.0.1', port: 0, mailbox: { directory }, revocable: true })
 await fill(server.url)
-const door = code.Door.of('trip', known, rooms.replaced, { signaling: server.url, mailbox: code.mailbox(server.url) })
+const options = { signaling: server.url, mailbox: code.mailbox(server.url) }
+const door = code.Door.of('trip', known, rooms.replaced, options)
 for (let i = 0; i < 2; i++) await door?.replace()
-await server.close()
 const [pass = '', earlier = ''] = code.findRoom(known.secret)?.passes ?? []
+const [link, texts] = [code.linkTo(known.secret, location), { ...localStorage } as Texts]
+
+localStorage.clear()
+const invited = code.listAsLatest('trip', known.secret)
+await code.Door.of('trip', invited, rooms.replaced, options)?.try('')
+await server.close()
 
 const storage = openObjectStorage(database)
 const { url } = startWorker(code, storage, { revocable: true })
 await fill(url)
-await code.askForPass({
-  url,
-  room: rooms.replaced,
-  token: '',
-  next: earlier,
-  proof: await proofOf('trip', known.secret),
-})
+const proof = await code.proofOf('trip', known.secret)
+await code.askForPass({ url, room: rooms.replaced, token: '', next: earlier, proof })
 await code.askForPass({ url, room: rooms.replaced, token: earlier, next: pass })
 storage.close()
 
@@ -100,10 +110,11 @@ const recorded: RecordedPasses = {
   rooms,
   secret: known.secret,
   passes: [pass, earlier],
-  link: code.linkTo(known.secret, location),
-  texts: { ...localStorage } as Texts,
+  link,
+  texts,
   directory: packDirectory(directory),
   database: readFileSync(database, 'base64'),
+  more: { proof, shutOut: { ...localStorage } as Texts },
 }
 rmSync(folder, { recursive: true })
 writeFileSync(new URL(`passes-${release}.json.gz`, import.meta.url), gzipSync(JSON.stringify(recorded)), { flag: 'wx' })

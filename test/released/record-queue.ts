@@ -1,16 +1,18 @@
 /**
- * Records a directory and an export of 0.15.0 with queues whose prefixes end in a letter, for `stored-queue.test.ts`:
- * `node scripts/run.mjs test/released/record-queue.ts`. It never overwrites a recording.
+ * Records a directory and an export of a release from 0.15.0 on with queues whose prefixes end in a letter, for `stored-queue.test.ts`:
+ * `node --import ./scripts/resolve.ts test/released/record-queue.ts VERSION`. It never overwrites a recording.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
+import process from 'node:process'
 import { gzipSync } from 'node:zlib'
-import { importRelease } from '../../bench/release.js'
+import { importRelease, releaseNamed } from '../../bench/release.js'
 import type * as node from '../../src/node/index.js'
 
-const { join } = await importRelease<typeof node>('0.15.0', ['src/node/index.ts'])
-const folder = new URL('queue-0.15.0/', import.meta.url)
+const release = releaseNamed(process.argv[2] ?? '')
+const { join } = await importRelease<typeof node>(release, ['src/node/index.ts'])
+const folder = new URL(`queue-${release}/`, import.meta.url)
 mkdirSync(folder)
 
 const directory = mkdtempSync(joinPath(tmpdir(), 'comity-record-'))

@@ -1,6 +1,6 @@
 /**
  * Records games of `comity/reducer` as a directory of `comity/node` and as an export, for `reducer.test.ts`:
- * `node scripts/run.mjs test/released/record-reducer.ts VERSION`. It never overwrites a recording.
+ * `node --import ./scripts/resolve.ts test/released/record-reducer.ts VERSION`. It never overwrites a recording.
  */
 import { deepStrictEqual, ok } from 'node:assert'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

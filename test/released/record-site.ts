@@ -1,6 +1,6 @@
 /**
  * Records a restored server with deleted rooms, and a laptop with a closing ticket, for `stored-site.test.ts`:
- * `node scripts/run.mjs test/released/record-site.ts VERSION`. It never overwrites a recording.
+ * `node --import ./scripts/resolve.ts test/released/record-site.ts VERSION`. It never overwrites a recording.
  */
 import { rejects } from 'node:assert'
 import { once } from 'node:events'

@@ -1,6 +1,6 @@
 /**
  * Records a directory of `comity/node` and an export of a release, with its default options, for `stored.test.ts`:
- * `node scripts/run.mjs test/released/record-stored.ts VERSION`. It never overwrites a recording.
+ * `node --import ./scripts/resolve.ts test/released/record-stored.ts VERSION`. It never overwrites a recording.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,6 +1,6 @@
 /**
  * Records the data folder of a team's app, for `test/tools/team/released.ts`. APP is a built app of that release, in
- * which `sharp` is installed: `node scripts/run.mjs test/released/record-team.ts APP RELEASE`.
+ * which `sharp` is installed: `node --import ./scripts/resolve.ts test/released/record-team.ts APP RELEASE`.
  */
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

@@ -1,6 +1,6 @@
 /**
  * Records the box of versions that a release from 0.14.0 on writes, for `stored-versions.test.ts`:
- * `node scripts/run.mjs test/released/record-versions.ts VERSION`. It never overwrites a recording.
+ * `node --import ./scripts/resolve.ts test/released/record-versions.ts VERSION`. It never overwrites a recording.
  */
 import { writeFileSync } from 'node:fs'
 import process from 'node:process'

@@ -1,6 +1,6 @@
 /**
  * Records what a release from 0.14.0 on stores of work that was under way, for `stored-waiting.test.ts`:
- * `node scripts/run.mjs test/released/record-waiting.ts VERSION`. It never overwrites a recording.
+ * `node --import ./scripts/resolve.ts test/released/record-waiting.ts VERSION`. It never overwrites a recording.
  */
 import { writeFileSync } from 'node:fs'
 import process from 'node:process'

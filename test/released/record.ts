@@ -1,5 +1,5 @@
 /**
- * Records a release for `src/machine/released.test.ts`: `node scripts/run.mjs test/released/record.ts VERSION`.
+ * Records a release for `src/machine/released.test.ts`: `node --import ./scripts/resolve.ts test/released/record.ts VERSION`.
  * Add a story for each new command first. It prints the commands that the log lacks, and never overwrites a recording.
  */
 import { writeFileSync } from 'node:fs'
@@ -547,6 +547,32 @@ function mixedArrivals(): void {
   send('dan', { type: 'barrier.wait', ...mixed })
 }
 
+/** A barrier drops `lasting`, and keeps its rounds. Its votes still outlive their pages, and come from other histories. */
+function mixedRounds(): void {
+  const { lasting: _, ...mixed } = { ...lasting, name: 'mixed rounds', mixed: true } as const
+  const vote = (peer: Peer, call: string, options: Options<'barrier.wait'> = {}): number =>
+    send(peer, { type: 'barrier.wait', ...mixed, value: encodeValue(call), cast: { call, withdrawn: [] }, ...options })
+  const carry = (calls: string[][], more: { seed?: number }): number => {
+    const arrived = ['max', 'zoe'].slice(0, calls.length)
+    const values = arrived.map((name) => ({ name, value: encodeValue(name) }))
+    const round = { ...roundOf(mixed.name), arrived, missing: [], values, calls, withdrawn: [], ...more }
+    return send('dan', { type: 'barrier.carry', ...mixed, round })
+  }
+  vote('ann', 'r1', { lasting: true })
+  vote('cid', 'r2')
+  vote('ann', 'r3')
+  script.close('ann', lives.ann)
+  pass(keptFor)
+  marked.add(script.index)
+  openAs('ann', 'zoe')
+  send('cid', { type: 'barrier.wait', ...mixed })
+  vote('ann', 'r1')
+  // An arrival without calls was no lasting vote.
+  carry([[], ['r4']], { seed: 9 })
+  for (const calls of [[], ['r5']]) carry([calls], {})
+  marked.add(script.index)
+}
+
 function roundOf(name: string): Round {
   return openRound(barrier.in(script.state).get(name))
 }
@@ -560,7 +586,7 @@ function remembered(): void {
 store('before/')
 for (const story of [locks, barriers, elections, ballots, queues, retries, calendars, carries]) story()
 for (const story of [users, barriersOfUsers, ballotsOfUsers, keptSeats, narrowWrites]) story()
-for (const story of [lastingVotes, carriedRounds, mixedArrivals]) story()
+for (const story of [lastingVotes, carriedRounds, mixedArrivals, mixedRounds]) story()
 script.apply({ type: 'fork', epoch: 1, forkId: 'fork', seconds: 1_000_000, members: 2 })
 store('after/')
 remembered()

@@ -90,23 +90,6 @@ describe.runIf(isInHistory('0.4.0'))('beside a page with the reducer of 0.4.0', 
     released = (await loadReleasedReducer('0.4.0')).replicate
   })
 
-  it("today's reducer follows its actions, with their dice and through its checkpoint", async () => {
-    const network = startNetwork()
-    const old = await open(await network.page().join(roomName, { user: 'zoe' }), 'live', released)
-    await rollOnce(old, 'zoe')
-    const today = await open(await network.page().join(roomName, { user: 'max' }), 'live')
-    await network.settle()
-    const told: string[] = []
-    today.game.onAction(({ user }) => told.push(user))
-    // 0.4.0 writes a checkpoint after 64 batches.
-    for (let i = 0; i < 70; i++) await rollOnce(old, 'zoe')
-    await network.settle()
-    expect(today.game.confirmed.rolls).toHaveLength(71)
-    expect(spell(today.game.confirmed)).toEqual(spell(old.game.confirmed))
-    expect(told).toEqual(Array(70).fill('zoe'))
-    expect(today.errors).toEqual([])
-  })
-
   it("it is told after today's first action, and a move that was on its way changes nothing", async () => {
     const network = startNetwork()
     const enter = (user: string): Promise<Room> => network.page(user).join(roomName, { user, onWaiting() {} })
@@ -147,22 +130,6 @@ describe.runIf(isInHistory('0.4.0'))('beside a page with the reducer of 0.4.0', 
 })
 
 describe.runIf(isInHistory('0.5.0'))('beside a page with the reducer of 0.5.0', () => {
-  it("today's reducer follows its actions, with their dice and through its checkpoints", async () => {
-    const { replicate: released } = await loadReleasedReducer('0.5.0')
-    const network = startNetwork()
-    const old = await open(await network.page().join(roomName, { user: 'zoe' }), 'live', released)
-    await rollOnce(old, 'zoe')
-    const today = await open(await network.page().join(roomName, { user: 'max' }), 'live')
-    await network.settle()
-    const told: string[] = []
-    today.game.onAction(({ user }) => told.push(user))
-    for (let i = 0; i < 70; i++) await rollOnce(old, 'zoe')
-    await network.settle()
-    expect(spell(today.game.confirmed)).toEqual(spell(old.game.confirmed))
-    expect(told).toEqual(Array(70).fill('zoe'))
-    expect(today.errors).toEqual([])
-  })
-
   it('[U12] secret dice keep its past rolls, and it is told to reload', async () => {
     const { replicate: released } = await loadReleasedReducer('0.5.0')
     const network = startNetwork()

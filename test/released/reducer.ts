@@ -9,6 +9,6 @@ import type * as reducer from '../../src/reducer/index.js'
  *
  * Rejects if git lacks the release's commit, so guard the test with `isInHistory`.
  */
-export function loadReleasedReducer(release: '0.4.0' | '0.5.0' | '0.6.0'): Promise<Pick<typeof reducer, 'replicate'>> {
+export function loadReleasedReducer(release: '0.4.0' | '0.5.0'): Promise<Pick<typeof reducer, 'replicate'>> {
   return importRelease(release, ['src/reducer/index.ts'])
 }

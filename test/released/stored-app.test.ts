@@ -1,8 +1,9 @@
 /** The links, keys and names of a release's `openRoom` (`record-app.ts`), read by today's public calls. */
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
-import { describe, expect, it } from 'vitest'
-import { type AskName, inviteLink, observePeople, openRoom } from '../../src/app/index.js'
+import { describe, expect, it, vi } from 'vitest'
+import { type AskName, inviteLink, observePeople, openRoom, roomsOf } from '../../src/app/index.js'
+import { allRooms } from '../../src/app/link/known-rooms.js'
 import { planVisits } from '../../src/app/test-window.js'
 // A page imports it in real time, and virtual time would run past that.
 import '../../src/app/versions/earlier-versions.js'
@@ -12,9 +13,11 @@ import { storageOf } from './stored-mailbox.js'
 
 const unasked: AskName = () => expect.fail('the page has asked for a name')
 
-describe.each(['0.14.0', '0.15.0'])('`openRoom` of %s has left', (release) => {
+describe.each(['0.14.0', '0.15.0', '0.16.0'])('`openRoom` of %s has left', (release) => {
   const file = new URL(`app-${release}.json.gz`, import.meta.url)
-  const { copies, link, users, phone, tabs, more }: RecordedApp = JSON.parse(gunzipSync(readFileSync(file)).toString())
+  const { copies, link, users, phone, tabs, more, marks }: RecordedApp = JSON.parse(
+    gunzipSync(readFileSync(file)).toString(),
+  )
 
   /** A new browser has those texts in its storages, and opens that address. */
   async function open(url: string, askName: AskName, local: Texts = {}, session: Texts = {}, versions = false) {
@@ -114,5 +117,30 @@ describe.each(['0.14.0', '0.15.0'])('`openRoom` of %s has left', (release) => {
     expect(await done(room.import(Buffer.from(more.backup, 'base64')))).toEqual({ written: 1, skipped: [] })
     const names = Object.fromEntries([...observePeople(room).current].map(([user, { name }]) => [name, user]))
     expect([names, (await done(room.store.get('about')))?.value]).toEqual([{ ...users, Eve: room.user }, 'shopping'])
+  })
+
+  if (!marks) return
+
+  it('the mark of a tab that has restored a version, which offers to undo that', async () => {
+    const { until, texts } = await open('/', unasked, phone, marks.restored, true)
+    await until(() => texts('button').includes('Undo'))
+  })
+
+  it('the mark of a removed room, which Back then does not open', async () => {
+    vi.spyOn(performance, 'getEntriesByType').mockReturnValueOnce([{ type: 'back_forward' } as never])
+    const { about, location } = await open(link, () => ({ name: 'Eve' }), {}, marks.removed)
+    expect([about, location.href.includes(link.slice(-40))]).toEqual([undefined, false])
+  })
+
+  it('a declined room, which is removed with another, and a new one, which stays', async () => {
+    for (const [local, kept] of [
+      [marks.declined, 0],
+      [more.justMade.local, 1],
+    ] as const) {
+      const { room, done } = await open(link, unasked, { ...local, ...phone })
+      await done(room.leave())
+      await done(roomsOf('trip', { link: (invite) => `/#${invite}` }).remove(link.slice(-40), { acceptDataLoss: true }))
+      expect(allRooms().filter(({ unused }) => unused)).toHaveLength(kept)
+    }
   })
 })

@@ -28,7 +28,8 @@ describe.each(['0.6.0', '0.7.0'])('the guests of release %s', (release) => {
     const options = { directory, secret, signaling: server.url, webrtc: false, user: 'host' }
     const room = await createNodeRooms().join(roomName, options)
     onTestFinished(() => room.leave())
-    if (source === 'export') expect((await room.import(gunzipSync(read('export.bin.gz')))).skipped).toEqual([])
+    if (source === 'export')
+      expect((await room.import(gunzipSync(read('export.bin.gz')), { tickets: true })).skipped).toEqual([])
     const visit = async (ticket: string, stored: Stored = {}) => {
       const table = await visitWith({ ...stored }, ticket, server.url)
       onTestFinished(() => table.leave())

@@ -1,9 +1,13 @@
-/** What the defaults of 0.15.0 have left in browsers and in a box (`record-histories.ts`), opened by today's code. */
+/** What releases have left in browsers and in a box (`record-histories.ts`), opened by today's code. */
 import { describe, expect, it } from 'vitest'
 import type { Room } from '../../src/client/room.js'
 import { replicate } from '../../src/reducer/index.js'
+import { decodeValue } from '../../src/shared/value.js'
+import { keepVersions } from '../../src/versions/index.js'
+import { readBackup } from '../../src/versions/state.js'
+import type { HistoryName } from './record-histories.js'
 import { resumeTrip } from './stored-histories.js'
-import { rules } from './stored-mailbox.js'
+import { photo, rules } from './stored-mailbox.js'
 
 type Resumed = Awaited<ReturnType<typeof resumeTrip>>
 
@@ -23,7 +27,7 @@ async function expectWhole({ done, history }: Resumed, room: Room, more: object 
   expect(await done(room.locks.request('plan', ({ token }) => token))).toBeGreaterThan(history.token)
 }
 
-describe('a room of plain `join`', () => {
+describe("a room of 0.15.0's plain `join`", () => {
   const join = ({ network, secret }: Resumed, user: string) =>
     network.page(user).join('trip', { secret, signaling: '/signal', user })
 
@@ -52,5 +56,85 @@ describe('a mailbox without a witness and without `changes`', () => {
     const order = when === 'before' ? ['ann', 'cat'] : ['cat', 'ann']
     for (const user of order) await trip.visit(user, ({ set }) => set(user, 1))
     await expectWhole(trip, (await trip.enter('dan')).room, { unsent: true, ann: 1, cat: 1 })
+  })
+})
+
+describe('0.16.0 has left', () => {
+  const resume = (name: HistoryName) => resumeTrip(name, { onWaiting() {} }, '0.16.0')
+  const listed = ({ unmerged }: Room) => unmerged.current.map(({ variable, key, value }) => [variable ?? key, value])
+
+  it.each(['ann', 'ben', 'cat'])(
+    '[X1] a room that two people have filled in turn, which %s gets whole',
+    async (user) => {
+      const trip = await resume('inTurn')
+      await expectWhole(trip, (await trip.enter(user)).room)
+    },
+  )
+
+  it("[X14] a letter with its `configuration`, from which a returning page begins her colleague's history", async () => {
+    const { enter, done, doubles, network } = await resume('photo')
+    const idsInBox = () => [...doubles.mailbox.boxes.values()].flatMap((box) => [...box.keys()])
+    const recorded = idsInBox()
+    const ben = await enter('ben')
+    await network.advance(3_000)
+    expect(idsInBox()).toEqual(recorded)
+    const ann = await enter('ann')
+    await ann.set('note', 1)
+    expect(await ann.store()).toEqual({ photo, note: 1 })
+    expect((await done(ben.room.metrics())).bytesSent).toBeLessThan(photo.length / 2)
+  })
+
+  it.each([
+    ['the time of a page that was apart', 'offlineTitle'],
+    ["a mark's `since`", 'unsentTitle'],
+  ] as const)('[V4] a value with %s, which loses to the saved one and is listed', async (_, name) => {
+    const { open, until } = await resume(name)
+    const { room, saved } = await open('ann')
+    const title = room.variable('title')
+    title.subscribe(() => {})
+    await until(() => listed(room).length > 0)
+    await saved()
+    expect([title.versions.map(({ value }) => value), listed(room)]).toEqual([['of ben'], [['title', 'of ann']]])
+  })
+
+  it('[V4][S18] the entries of a variable and of `editKey`, which stay listed until they are dismissed', async () => {
+    const { enter, done, until } = await resume('listed')
+    const { room, store } = await enter('ann')
+    const title = room.variable('title')
+    await done(Promise.all([room.unmerged.loaded, title.loaded]))
+    expect([await store(), title.current]).toEqual([{ note: 'of Ben' }, 'of ben'])
+    expect(Object.fromEntries(listed(room))).toEqual({ title: 'of ann', note: 'Do not send the invoice' })
+    await done(room.dismiss(room.unmerged.current.map(({ id }) => id)))
+    await until(() => listed(room).length === 0)
+  })
+
+  it.each([
+    ['is filed', 'waitingVersion', true],
+    ['is dropped after a later `deletedAt`', 'outdatedVersion', false],
+  ] as const)('a version that waits in a browser, and %s', async (_, name, isFiled) => {
+    const { enter, done, until, doubles } = await resume(name)
+    const { room } = await enter('ann')
+    const { stored } = doubles.seats().at(-1)?.browser.marks ?? expect.fail('no page')
+    const waiting = () => [...stored.keys()].filter((key) => /^version:(?!known)/.test(key))
+    expect(waiting()).toHaveLength(1)
+    const versions = keepVersions(room)
+    await until(() => waiting().length === 0)
+    const exports = await done(Promise.all((await done(versions.list())).map(({ id }) => versions.export(id))))
+    const values = exports.flatMap((bytes) => readBackup(bytes).keys.map(([, value]) => decodeValue(value)))
+    expect(values.join().includes('under the mat')).toBe(isFiled)
+  })
+
+  it('`version:known`, which dates the version of a page that opens offline', async () => {
+    const { open, done, until, network, doubles, history } = await resume('waitingVersion')
+    const recorded = history.devices['ann']?.marks ?? expect.fail('no device')
+    network.goOffline('ann')
+    const { room, set } = await open('ann')
+    const { stored } = doubles.seats().at(-1)?.browser.marks ?? expect.fail('no page')
+    await done(keepVersions(room, { onError() {} }).ready)
+    await set('plan', 'Another plan. '.repeat(20))
+    await done(room.store.delete('plan'))
+    const added = () => [...stored].find(([key]) => key.startsWith('version:') && !recorded.has(key))
+    await until(added)
+    expect(added()?.[1]).toMatchObject(Object(recorded.get('version:known')))
   })
 })

@@ -10,8 +10,8 @@ import type { History, HistoryName } from './record-histories.js'
 import { writeDevice } from './stored-devices.js'
 
 /** No page is open, and each browser is online. `usual` is as for `planTrip`. */
-export async function resumeTrip(name: HistoryName, usual: JoinOptions = {}) {
-  const file = readFileSync(join(import.meta.dirname, 'histories-0.15.0.v8.gz'))
+export async function resumeTrip(name: HistoryName, usual: JoinOptions = {}, release = '0.15.0') {
+  const file = readFileSync(join(import.meta.dirname, `histories-${release}.v8.gz`))
   const history: History = structuredClone(deserialize(gunzipSync(file))[name])
   const { secret } = history
   const trip = await planTrip('/signal', {}, { secret, ...usual })

@@ -53,6 +53,15 @@ export const photo = new Uint8Array(
   Buffer.alloc(40_000, createHash('shake256', { outputLength: 3_000 }).update('photo').digest()),
 )
 
+/** The controls of the recorded form. */
+export const formHtml = `
+  <input name="note"><input name="nights" type="number"><input name="paid" type="checkbox">
+  <input name="gear" type="checkbox" value="tent"><input name="gear" type="checkbox" value="stove">
+  <input name="class" type="radio" value="first"><input name="class" type="radio" value="second">
+  <select name="city"><option>Rome<option>Porto</select>
+  <select name="days" multiple><option value="sat"><option value="sun"></select>
+  <fieldset name="guest"><input name="who"><input name="diet" type="checkbox" value="vegan"></fieldset>`
+
 /** The key of the largest copy. */
 export function baseIn(copies: Copies): string {
   return Object.entries(copies).sort(([, one], [, other]) => other.length - one.length)[0]?.[0] ?? ''

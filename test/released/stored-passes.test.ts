@@ -5,10 +5,12 @@ import { gunzipSync } from 'node:zlib'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { inviteLink } from '../../src/app/index.js'
 import { Door } from '../../src/app/link/door.js'
+import { endTickets } from '../../src/app/link/end-tickets.js'
 import { findRoom } from '../../src/app/link/known-rooms.js'
 import { openWindow, planVisits } from '../../src/app/test-window.js'
 import { mailbox } from '../../src/mailbox/index.js'
 import { askForPass } from '../../src/mailbox/storage/pass.js'
+import { proofOf } from '../../src/shared/secret-proof.js'
 import { newFolder } from '../../src/signaling/mailbox/test-mailbox.js'
 import { Bench } from '../../src/signaling/test-kit.js'
 import { todaysServers } from './mailbox-code.js'
@@ -19,10 +21,10 @@ import { startWorker } from './worker-in-node.js'
 const bench = new Bench()
 afterEach(() => bench.dispose())
 
-describe.each(['0.15.0'])('%s has left', (release) => {
+describe.each(['0.15.0', '0.16.0'])('%s has left', (release) => {
   const file = new URL(`passes-${release}.json.gz`, import.meta.url)
   const recorded: RecordedPasses = JSON.parse(gunzipSync(readFileSync(file)).toString())
-  const { rooms, secret, link, texts } = recorded
+  const { rooms, secret, link, texts, more } = recorded
   const [pass = '', earlier = ''] = recorded.passes
 
   async function expectPasses(url: string): Promise<void> {
@@ -81,5 +83,34 @@ describe.each(['0.15.0'])('%s has left', (release) => {
     for (const [key, text] of Object.entries<string>(local)) storageOf('phone').setItem(key, text)
     const { room } = await open('phone', url)
     expect([inviteLink(room), link]).toEqual([link, `https://app.test/#invite=${secret}-${pass}`])
+  })
+
+  if (!more) return
+
+  it('[X5] a `proof`, without which a server sets no first pass', async () => {
+    const { url } = await bench.server({ mailbox: { directory: newFolder() } })
+    const request = { url, room: rooms.replaced, token: '', next: pass }
+    await expect(askForPass(request)).rejects.toThrow()
+    expect(await askForPass({ ...request, proof: more.proof })).toBe('fits')
+    expect(await proofOf('trip', secret)).toBe(more.proof)
+  })
+
+  it('a listed room with `endsTickets`, whose tickets are then revoked', async () => {
+    const { open, storageOf, done, until } = await planVisits()
+    for (const [key, text] of Object.entries(texts)) storageOf('phone').setItem(key, text)
+    const { room } = await open('phone')
+    const ticket = 'comity:guests/door/ticket/1'
+    await done(room.store.set(ticket, { user: 'eve' }))
+    await done(endTickets('trip', secret, pass, room))
+    await until(() => !findRoom(secret)?.endsTickets)
+    expect((await done(room.store.get(ticket)))?.value).toBe('revoked')
+  })
+
+  it('a listed room with `ended`, which the menu marks', async () => {
+    const { open, storageOf, until } = await planVisits()
+    for (const [key, text] of Object.entries(more.shutOut)) storageOf('phone').setItem(key, text)
+    const { press, bar } = await open('phone', '/#new')
+    await press('Menu')
+    await until(() => bar()?.textContent?.includes('This link was replaced'))
   })
 })

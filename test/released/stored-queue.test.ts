@@ -1,17 +1,24 @@
-/** Queues whose prefixes end in a letter: what 0.15.0 has stored (`record-queue.ts`), and a live page of that release. */
+/** Queues whose prefixes end in a letter: what releases have stored (`record-queue.ts`), and a live page of the last. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import type { NodeJoinOptions, Room } from '../../src/node/index.js'
+import { importRelease } from '../../bench/release.js'
+import type { join as joinInNode, NodeJoinOptions, Room } from '../../src/node/index.js'
 import { createNodeRooms } from '../../src/node/rooms.js'
 import { Trace } from '../../src/simulation/doubles/trace.js'
 import { World } from '../../src/simulation/doubles/world.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
-import { isInHistory } from './builds.js'
+import { blockOf } from '../recipes/blocks.js'
+import { evaluate } from '../recipes/harness.js'
+import { isInHistory, previousRelease } from './builds.js'
 import { loadPeerCode, MixedRoom, type PeerCode, today } from './mixed-room.js'
 
-const read = (name: string): Buffer => gunzipSync(readFileSync(new URL(`queue-0.15.0/${name}`, import.meta.url)))
+/** The first has the keys `PREFIXID`, and the second `PREFIX~task:ID`. */
+const recorded = ['0.15.0', '0.16.0']
+
+const read = (release: string, name: string): Buffer =>
+  gunzipSync(readFileSync(new URL(`queue-${release}/${name}`, import.meta.url)))
 
 async function enter(options: NodeJoinOptions): Promise<Room> {
   const room = await createNodeRooms().join('office', options)
@@ -35,42 +42,69 @@ async function expectOthersUntouched(room: Room): Promise<void> {
   expect(await room.store.entries()).toMatchObject([{ key: 'emailSettings', value: { from: 'ann' } }])
 }
 
-it('a stored queue serves its waiting, delayed, taken and dead-lettered tasks, and no other key', async () => {
-  const directory = temporaryPath()
-  writeFileSync(join(directory, 'rooms.mdb'), read('rooms.mdb.gz'), { mode: 0o600 })
-  const room = await enter({ directory, create: false })
-  const queue = room.queue('email')
-  await queue.push('new')
-  const view = queue.observe()
-  await view.loaded
-  expect([view.current.waiting + view.current.taken.length, view.current.resting.length]).toEqual([5, 1])
+it.each(recorded)(
+  'a queue of %s serves its waiting, delayed, taken and dead tasks, and no other key',
+  async (release) => {
+    const directory = temporaryPath()
+    writeFileSync(join(directory, 'rooms.mdb'), read(release, 'rooms.mdb.gz'), { mode: 0o600 })
+    const room = await enter({ directory, create: false })
+    const queue = room.queue('email')
+    await queue.push('new')
+    const view = queue.observe()
+    await view.loaded
+    expect([view.current.waiting + view.current.taken.length, view.current.resting.length]).toEqual([5, 1])
 
-  const served = await drain(room, 'email')
-  expect(served.filter((task) => /waiting|new/.test(task))).toEqual([
-    'waiting 1, try 1',
-    'waiting 2, try 1',
-    'new, try 1',
-  ])
-  expect(served.filter((task) => !/waiting|new/.test(task)).sort()).toEqual(['delayed, try 2', 'taken, try 2'])
-  expect(await queue.retry()).toBe(1)
-  expect(await drain(room, 'email')).toEqual(['dead, try 1'])
-  await expectOthersUntouched(room)
-}, 60_000)
+    const served = await drain(room, 'email')
+    expect(served.filter((task) => /waiting|new/.test(task))).toEqual([
+      'waiting 1, try 1',
+      'waiting 2, try 1',
+      'new, try 1',
+    ])
+    expect(served.filter((task) => !/waiting|new/.test(task)).sort()).toEqual(['delayed, try 2', 'taken, try 2'])
+    expect(await queue.retry()).toBe(1)
+    expect(await drain(room, 'email')).toEqual(['dead, try 1'])
+    await expectOthersUntouched(room)
+  },
+)
 
-it('an imported queue serves its tasks, and no other key', async () => {
+it.each(recorded)('an imported queue of %s serves its tasks, and no other key', async (release) => {
   const room = await enter({ directory: temporaryPath(), create: true })
-  await room.import(read('export.bin.gz'))
+  await room.import(read(release, 'export.bin.gz'))
   const tasks = ['dead', 'delayed', 'taken', 'waiting 1', 'waiting 2']
   expect((await drain(room, 'email')).sort()).toEqual(tasks.map((task) => `${task}, try 1`))
   await expectOthersUntouched(room)
 })
 
-it.runIf(isInHistory('0.15.0')).each(['0.15.0', 'today'])(
-  'a page of 0.15.0 and one of today serve the tasks of each other, in a room that %s has founded',
-  async (founder) => {
+it.runIf(isInHistory('0.15.0'))(
+  "the manual's sample moves the tasks that 0.15.0 has stored by `store.set`, and no other key",
+  async () => {
     // That release warns of the prefix.
-    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
-    onTestFinished(() => warn.mockRestore())
+    using _warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+    const older = await importRelease<{ join: typeof joinInNode }>('0.15.0', ['src/node/index.ts'])
+    const directory = temporaryPath()
+    const old = await older.join('office', { directory })
+    await old.store.set('jobs7', 'dead')
+    await (await old.queue('jobs').take({ tries: 1 })).release()
+    await old.store.set('jobsByHand', 'by hand')
+    await old.queue('jobs').push('pushed')
+    await old.store.transact({ then: [{ set: 'jobs10', value: 'by a transaction' }] })
+    await old.store.set('jobsSettings', { from: 'ann' })
+    await old.leave()
+
+    const room = await enter({ directory, create: false })
+    const move = () => evaluate(blockOf('docs/guide/queues.md', 'taskKey'), { room })
+    await Promise.all([move(), move()])
+    await move()
+    const tasks = ['pushed', 'dead', 'by hand', 'by a transaction']
+    expect(await drain(room, 'jobs')).toEqual(tasks.map((task) => `${task}, try 1`))
+    expect(await room.store.entries()).toMatchObject([{ key: 'jobsSettings', value: { from: 'ann' } }])
+  },
+  60_000,
+)
+
+it.runIf(isInHistory(previousRelease)).each([previousRelease, 'today'])(
+  `a page of ${previousRelease} and one of today serve the tasks of each other, in a room that %s has founded`,
+  async (founder) => {
     const world = new World('mixed queue', new Trace(null))
     const stage = new MixedRoom(world, 2)
     const settle = async <T>(call: Promise<T>): Promise<T> => {
@@ -82,7 +116,7 @@ it.runIf(isInHistory('0.15.0')).each(['0.15.0', 'today'])(
       return call
     }
     const open = (code: PeerCode, user: string): Promise<Room> => settle(stage.open(code, user, user, {}).joined)
-    const older = await loadPeerCode('0.15.0')
+    const older = await loadPeerCode(previousRelease)
     const first = await open(founder === 'today' ? today : older, 'ann')
     const second = await open(founder === 'today' ? older : today, 'ben')
     const [room, oldRoom] = founder === 'today' ? [first, second] : [second, first]

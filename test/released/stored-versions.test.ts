@@ -16,7 +16,7 @@ const plan = {
 }
 const junk = { keys: { junk: 1 }, title: 'x', text: 'asdf' }
 
-describe.each(['0.14.0', '0.15.0'])('the versions of %s', (release) => {
+describe.each(['0.14.0', '0.15.0', '0.16.0'])('the versions of %s', (release) => {
   const file = new URL(`versions-${release}.json.gz`, import.meta.url)
   const recorded: RecordedVersions = JSON.parse(gunzipSync(readFileSync(file)).toString())
   const ids = recorded.versions.map(({ id }) => id)
@@ -51,6 +51,8 @@ describe.each(['0.14.0', '0.15.0'])('the versions of %s', (release) => {
     expect(await trip.done(versions.list())).toEqual(recorded.versions)
     expect(recorded.versions).toMatchObject([
       { user: 'ben', label: '', isBeforeLoss: false },
+      // That release also files the room before his deletion.
+      ...(release === '0.16.0' ? [{ user: 'ben', label: '', isBeforeLoss: true }] : []),
       { user: 'ann', label: 'the plan', isBeforeLoss: true },
     ])
     expect(get.mock.calls.filter(([, id]) => ids.includes(id))).toEqual([])

@@ -13,7 +13,7 @@ import { todaysPages } from './mailbox-code.js'
 import type { RecordedWaiting } from './record-waiting.js'
 import { type Copies, match, shortRules, Trip } from './stored-mailbox.js'
 
-describe.each(['0.14.0', '0.15.0'])('%s has left', (release) => {
+describe.each(['0.14.0', '0.15.0', '0.16.0'])('%s has left', (release) => {
   const file = new URL(`waiting-${release}.v8.gz`, import.meta.url)
   const { secret, tunnel, refused, forked }: RecordedWaiting = structuredClone(
     deserialize(gunzipSync(readFileSync(file))),
@@ -138,7 +138,8 @@ describe.each(['0.14.0', '0.15.0'])('%s has left', (release) => {
     })
     await trip.until(() => room.status === 'ready')
     expect([await storeOf(room), room.unmerged.current]).toEqual([{ note: 'second', city: 'Rome', more: 19 }, []])
-    // Her second write was the third call of session 9.
-    expect(ended[0]?.numbers).toEqual(new Map([['note', [9, 3, true]]]))
+    // The session of her second write, and its number there.
+    const call = release === '0.16.0' ? [7, 2] : [9, 3]
+    expect(ended[0]?.numbers).toEqual(new Map([['note', [...call, true]]]))
   })
 })

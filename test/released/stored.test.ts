@@ -28,7 +28,7 @@ async function expectContent(room: Room): Promise<void> {
   }
 }
 
-describe.each(['0.3.0', '0.15.0'])('what release %s has stored', (release) => {
+describe.each(['0.3.0', '0.15.0', '0.16.0'])('what release %s has stored', (release) => {
   const read = (name: string): Buffer => readFileSync(new URL(`stored-${release}/${name}`, import.meta.url))
   const { peerId, token, secret } = JSON.parse(read('facts.json').toString()) as Facts
 
@@ -51,6 +51,15 @@ describe.each(['0.3.0', '0.15.0'])('what release %s has stored', (release) => {
   it('a private room of the directory opens with its secret', async () => {
     const room = await enter({ directory: copyDirectory(), secret, create: false })
     expect(await room.store.entries('')).toMatchObject([{ key: 'text', value: 'private' }])
+  })
+
+  // Earlier releases have not marked their open rooms.
+  it.runIf(release === '0.16.0')('[K11] `forget` tells the open room of a directory from its private one', async () => {
+    const { forget } = createNodeRooms()
+    const options = { directory: copyDirectory(), acceptDataLoss: true } as const
+    await expect(forget('unknown', options)).rejects.toThrow(/^options.secret: /)
+    await forget(roomName, { ...options, secret })
+    await forget('unknown', options)
   })
 
   it('an export is imported whole', async () => {

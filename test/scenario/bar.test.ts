@@ -69,7 +69,7 @@ const remove: Work = (room) => room.store.delete('title')
 it.each([
   ['two values', write({ title: 'A' }), write({ title: 'B' }), ['A', 'B'], 'B'],
   ['a deletion that was set aside', write({ title: 'A' }), remove, ['A', '(deleted)'], undefined],
-  ['a key that the room has deleted', remove, write({ title: 'B' }), ['(none)', 'B'], 'B'],
+  ['a key that the room has deleted', remove, write({ title: 'B' }), ['(deleted)', 'B'], 'B'],
 ])('replaces no value that it has not shown: %s', async (_what, ofAnn, ofBen, shown, chosen) => {
   const { story, ann, page } = await meetAfter(ofAnn, ofBen)
   expect(page.texts('dd')).toEqual(shown)

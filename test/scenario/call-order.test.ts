@@ -1,6 +1,6 @@
 /** A page's calls that follow its unawaited updates (S16). */
 import { describe, expect, it } from 'vitest'
-import { NoQuorumError, type Room, StaleFenceError } from '../../src/index.js'
+import { NoQuorumError, type Observable, type Room, StaleFenceError } from '../../src/index.js'
 import { replicate } from '../../src/reducer/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { distantRoom } from './distant-room.js'
@@ -62,13 +62,33 @@ describe('[S16] after an unawaited update', () => {
     expect(await story.settle(Promise.all(seen))).toEqual(['last', 'last', 'last'])
   })
 
-  it('the updates ahead of a write are batched, and neither they nor a read hold up another key', async () => {
-    const { story, store, tripsOf } = await open('price')
+  it('a page that sees a later sign on another key or at a barrier also sees the updates', async () => {
+    const { story, ann, room, store } = await open('signs')
+    const other = ann.page.room
+    const score = other.store.observe('k')
+    const changeOf = (view: Observable<unknown>) =>
+      new Promise((resolve) => view.subscribe((value) => value && resolve(value)))
+    const arrive = (one: Room) => one.barrier('turn', { parties: 2 }).wait()
+    const signs: [give: () => unknown, seen: Promise<unknown>][] = [
+      [() => arrive(room), arrive(other)],
+      [() => store.set('flag', true), changeOf(other.store.observe('flag'))],
+      [() => room.queue('jobs/').push('job'), other.queue('jobs/').take()],
+    ]
+    await story.settle(score.loaded)
+    for (const [i, [give, seen]] of signs.entries()) {
+      void [store.update('k', tick), store.update('k', tick), give()]
+      expect(await story.settle(seen.then(() => score.current?.value)), String(give)).toBe(2 * (i + 1))
+      await story.pass(3 * roundTrip)
+    }
+  })
+
+  it('the updates ahead of a write are batched, and neither they nor a read hold up a lock', async () => {
+    const { story, room, store, tripsOf } = await open('price')
     const many = () => Array.from({ length: 10 }, () => store.update('k', tick))
     expect(await tripsOf(() => Promise.all([...many(), store.set('k', 20)]), roundTrip)).toBeLessThan(2.5)
     many()
     const read = store.get('k')
-    expect(await tripsOf(() => store.set('other', 1), roundTrip)).toBeLessThan(1.5)
+    expect(await tripsOf(() => room.locks.acquire('other'), roundTrip)).toBeLessThan(1.5)
     expect((await story.settle(read))?.value).toBe(30)
   })
 

@@ -6,6 +6,7 @@ import { Late } from '../../src/shared/late.js'
 import type { Surgery } from '../../src/simulation/doubles/stage.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { abroad, allInOne, get, night, ready, resetsOf, set, storeOf, visit } from './apart.js'
 import { Story } from './story.js'
 
@@ -146,7 +147,7 @@ describe('[N4] a carry', () => {
     expect(b.page.room.unmerged.current).toMatchObject([{ key: 'too much', reason: 'limit' }])
   })
 
-  it('[F5] carries keys into a store that then has more than 4,096', async () => {
+  it.runIf(isThorough)('[F5] carries keys into a store that then has more than 4,096', async () => {
     const { story, a, b, meet } = await twoRooms('large')
     const fill = Array.from({ length: 3_999 }, (_, i) => ({ set: `k${i}`, value: i }))
     while (fill.length > 0) await story.settle(a.page.room.store.transact({ then: fill.splice(0, 128) }))
@@ -171,7 +172,7 @@ describe('[N4] a carry', () => {
 })
 
 describe('[N4] a page that works offline', () => {
-  it('deletes 1,100 keys that it has carried before: none is back, unless it is listed', async () => {
+  it.runIf(isThorough)('deletes 1,100 keys that it has carried before: none is back, unless it is listed', async () => {
     const story = new Story('many deletions', abroad)
     const [a, b] = [await ready(story, visit(story)), await ready(story, visit(story, { partition: 'continue' }))]
     const keys = Array.from({ length: 1_100 }, (_, i) => `k${i}`)

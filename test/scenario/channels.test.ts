@@ -4,7 +4,7 @@ import { messageBytesMax, unsettledMax } from '../../src/shared/channel.js'
 import { fairWeather } from '../../src/simulation/doubles/network.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { everyNth, inTurns, range } from '../thorough.js'
 import { metricsOf, Story } from './story.js'
 
 type Message = number | string | Uint8Array
@@ -46,16 +46,22 @@ async function three(seed: string, isCarried = false, options: Partial<Simulatio
   return { story, tabs, ann, bob, eve }
 }
 
-const seeds = Array.from({ length: isThorough ? 20 : 1 }, (_, i) => i)
+const seeds = inTurns([0], range(20), 7)
 const bytes = (length: number) => Uint8Array.from({ length }, (_, i) => i % 251)
 const isSame = (a: unknown, b: Uint8Array) => a instanceof Uint8Array && Buffer.compare(a, b) === 0
 
 afterEach(() => void vi.unstubAllGlobals())
 
-describe.each([
-  ['direct', false],
-  ['through a neighbour', true],
-])('a channel, %s', (way, isCarried) => {
+describe.each(
+  everyNth(
+    [
+      ['direct', false],
+      ['through a neighbour', true],
+    ] as const,
+    2,
+    1,
+  ),
+)('a channel, %s', (way, isCarried) => {
   it('brings messages of any size whole and in order, to the other pages', async () => {
     const { story, ann, bob, eve } = await three(`order ${way}`, isCarried)
     const large = bytes(300_000)

@@ -1,8 +1,10 @@
 /** People with `defaults: '2027-02'` who work on one board on different days. */
+
 import { describe, expect, it } from 'vitest'
 import type { Room } from '../../src/client/room.js'
 import { editKey } from '../../src/client/store/edit.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth } from '../thorough.js'
 import { abroad, allInOne, lease, night, ready, set, storeOf, visit } from './apart.js'
 import { listOf } from './gates.js'
 import { Story, withLease } from './story.js'
@@ -150,16 +152,21 @@ describe('[N5] a settled conflict', () => {
 describe('[N12] a page that only takes a place at a barrier returns first', () => {
   const barrierOf = ({ page }: SimTab) => page.room.barrier('round', { parties: 1, count: 'users', timeout: Infinity })
 
-  it.each([
-    ['a write', 'first', 'last'],
-    ['a write', 'first', 'first'],
-    ['a write', 'last', 'last'],
-    ['a write', 'last', 'first'],
-    ['no command', 'first', 'last'],
-    ['no command', 'last', 'last'],
-    ['no command', 'last', 'first'],
-    ['a snapshot', 'last', 'last'],
-  ] as const)(
+  it.each(
+    everyNth(
+      [
+        ['a write', 'first', 'last'],
+        ['a write', 'first', 'first'],
+        ['a write', 'last', 'last'],
+        ['a write', 'last', 'first'],
+        ['no command', 'first', 'last'],
+        ['no command', 'last', 'last'],
+        ['no command', 'last', 'first'],
+        ['a snapshot', 'last', 'last'],
+      ] as const,
+      3,
+    ),
+  )(
     'after %s it has left %s, and the worker that left %s comes next: round and counter stay',
     async (before, viewerLeft, next) => {
       const { story, ann, ben, cat, back } = await openBoard(`${viewerLeft} ${next}`, before)

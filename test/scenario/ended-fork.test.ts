@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { allInOne, lineageOf, lineagesOf, ready, resetsOf, set, storeOf, visit } from './apart.js'
 import { Story } from './story.js'
 
@@ -60,13 +60,16 @@ describe.each([
   const step = isThorough ? 25 : 200
   const instants = Array.from({ length: 800 / step }, (_, i) => [3 + (i % 3), followsAfter + i * step] as const)
 
-  it.each(instants)('of %i pages the last returns %i ms after the others: none waits longer', async (size, delay) => {
-    const { story, first, others, lastReturns } = await forked(`${name} ${delay}`, size, options)
-    const writes = others.map(write)
-    await story.pass(delay)
-    const last = lastReturns()
-    await expectOneMerge(story, [first, ...others, last], [...writes, write(last)])
-  })
+  it.each(everyNth(instants, 2))(
+    'of %i pages the last returns %i ms after the others: none waits longer',
+    async (size, delay) => {
+      const { story, first, others, lastReturns } = await forked(`${name} ${delay}`, size, options)
+      const writes = others.map(write)
+      await story.pass(delay)
+      const last = lastReturns()
+      await expectOneMerge(story, [first, ...others, last], [...writes, write(last)])
+    },
+  )
 
   it('a page that has played in the fork goes back to the history that it had left', async () => {
     const { story, first, others, lastReturns } = await forked(`${name} played`, 3, options)

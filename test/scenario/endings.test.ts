@@ -1,7 +1,7 @@
 /** A meeting ends: people go one by one with a calm time between, and the last page asks for a lock. */
 import { describe, expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { isFull, isThorough } from '../thorough.js'
 import { allInOne, ready, resetsOf, set, storeOf, visit } from './apart.js'
 import { Story, withLease } from './story.js'
 
@@ -91,7 +91,7 @@ function endingsOf(size: number): Step[][] {
  * so the last step varies too. Each setting begins at another ending.
  */
 function sampleOf(setting: Setting): (readonly [string, Step[]])[] {
-  const strides = isThorough ? [1, 37, 411] : [13, 301, 4_099]
+  const strides = isFull ? [1, 37, 411] : isThorough ? [5, 185, 1_233] : [13, 301, 4_099]
   const first = 2 + 9 * settings.indexOf(setting)
   // M4: a phone in a pocket does not begin to vote, so a fourth one cannot inherit the room.
   return strides

@@ -6,7 +6,7 @@ import { defaultTiming } from '../../src/machine/settings.js'
 import { settled } from '../../src/simulation/doubles/macrotask.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { changed, cut } from '../damage.js'
-import { everyNth, isThorough } from '../thorough.js'
+import { everyNth, inTurns, isThorough, range } from '../thorough.js'
 import { Editor, Keeper, keptRoom, newcomer, peerOf, textWhenSynced } from './editors.js'
 import { metricsOf, Story } from './story.js'
 
@@ -319,7 +319,7 @@ describe('a keeper', () => {
     expect(await story.settle(stored)).toBe('last')
   })
 
-  it.each(Array.from({ length: isThorough ? 60 : 1 }, (_, i) => i))(
+  it.each(inTurns([0], range(60), 9))(
     'has each edit that a flush has confirmed, through broken links, crashes and new providers, seed %i',
     async (seed) => {
       const { story, keeper, tabs } = await keptRoom(`storm ${seed}`, 1 + (seed % 3))
@@ -421,7 +421,7 @@ describe('a keeper', () => {
     expect(keeper.disk.textOf('notes')).toBe('x')
   })
 
-  it('refuses the names beyond its limit, and goes on with the others', async () => {
+  it.runIf(isThorough)('refuses the names beyond its limit, and goes on with the others', async () => {
     const { story, keeper, tabs } = await keptRoom('names', 3)
     keeper.limits.documents = 100
     const ann = new Editor(tabs[0])

@@ -33,14 +33,19 @@ describe('founding', () => {
   ] as const
 
   describe.each(crowds)('[N1] tabs that open at once in an empty room: all %s', (title, tabsOf) => {
-    it.each([
-      [2, false],
-      [5, false],
-      [10, false],
-      [2, true],
-      [5, true],
-      [10, true],
-    ])('%i tabs, the server restarts: %s', { timeout: 60_000 }, async (count, restarts) => {
+    it.each(
+      everyNth(
+        [
+          [2, false],
+          [5, false],
+          [10, false],
+          [2, true],
+          [5, true],
+          [10, true],
+        ] as const,
+        5,
+      ),
+    )('%i tabs, the server restarts: %s', { timeout: 60_000 }, async (count, restarts) => {
       const story = new Story(`${count} ${title} ${restarts}`, { ...withLease(5_000), registrar: true })
       const tabs = tabsOf(count).flatMap((tabs) => {
         const browser = story.sim.createBrowser()

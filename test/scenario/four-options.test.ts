@@ -5,6 +5,7 @@ import type { LockOptions } from '../../src/client/locks/options.js'
 import { defaultTiming } from '../../src/machine/settings.js'
 import { planTrip } from '../../src/mailbox/test-trip.js'
 import type { MemoryPage } from '../../src/testing/page.js'
+import { everyNth } from '../thorough.js'
 
 const { lease } = defaultTiming
 
@@ -218,7 +219,7 @@ describe('reference/failures.md: writes of a page that is cut off', () => {
     },
   )
 
-  it.each([2_950, 3_025, 3_100])(
+  it.each(everyNth([2_950, 3_025, 3_100], 3, 1))(
     'a page that wakes has that result if it reaches its leader after %i ms',
     async (late) => {
       const { ann, cat, ether, call, end, network, until } = await missAnswer('sleeps')

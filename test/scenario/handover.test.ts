@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { fairWeather } from '../../src/simulation/doubles/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Story } from './story.js'
 
 /** Runs of each scenario, each with another seed. Split votes show in few of them. */
@@ -56,15 +56,20 @@ async function many(name: string, shape: readonly number[], how: Parameters<type
 }
 
 describe('[M1] a leader names its successor in its goodbye', () => {
-  it.each([
-    ['', [3], {}, 30, 0],
-    ['', [1, 1, 1], {}, 120, 1],
-    ['', [1, 1, 1, 1, 1], {}, 120, 1],
-    [' over slow links', [1, 1, 1, 1, 1], { remoteDelay: 60 }, 600, 1],
-    [' on loaded machines', [3], { load: 150 }, 200, 1],
-    [' on loaded machines', [1, 1, 1], { load: 60 }, 200, 1],
-    [' on loaded machines', [2, 2, 1], { load: 150 }, 250, 2],
-  ] as const)('one election is enough%s in %j', async (_how, shape, how, within, splits) => {
+  it.each(
+    everyNth(
+      [
+        ['', [3], {}, 30, 0],
+        ['', [1, 1, 1], {}, 120, 1],
+        ['', [1, 1, 1, 1, 1], {}, 120, 1],
+        [' over slow links', [1, 1, 1, 1, 1], { remoteDelay: 60 }, 600, 1],
+        [' on loaded machines', [3], { load: 150 }, 200, 1],
+        [' on loaded machines', [1, 1, 1], { load: 60 }, 200, 1],
+        [' on loaded machines', [2, 2, 1], { load: 150 }, 250, 2],
+      ] as const,
+      2,
+    ),
+  )('one election is enough%s in %j', async (_how, shape, how, within, splits) => {
     const all = await many(`handover ${shape} ${JSON.stringify(how)}`, shape, how)
     expect(all.filter(({ terms }) => terms > 1).length, JSON.stringify(all)).toBeLessThanOrEqual(splits)
     const times = all.map(({ took }) => took).sort((a, b) => a - b)

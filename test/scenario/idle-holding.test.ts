@@ -3,7 +3,7 @@ import type { Lock } from '../../src/client/locks/lock.js'
 import { defaultTiming } from '../../src/machine/settings.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { metricsOf, Story } from './story.js'
 
 const { lease } = defaultTiming
@@ -82,11 +82,16 @@ describe('[M6] a room in which something is only held', () => {
     },
   )
 
-  it.each([
-    ['is cut off', [1, 1, 1], lease],
-    ['freezes', [1, 1, 1], 5_000],
-    ['crashes', [1, 1, 1, 1, 1], lease],
-  ])('lets a holder keep its lock when the leader %s in %j, with a lease of %i ms', async (how, shape, lease) => {
+  it.each(
+    everyNth(
+      [
+        ['is cut off', [1, 1, 1], lease],
+        ['freezes', [1, 1, 1], 5_000],
+        ['crashes', [1, 1, 1, 1, 1], lease],
+      ],
+      2,
+    ),
+  )('lets a holder keep its lock when the leader %s in %j, with a lease of %i ms', async (how, shape, lease) => {
     for (let run = 0; run < runs; run++) {
       const { story, leader, others, holder, other, frames } = await roomOf(`${how} ${run}`, shape)
       const lock = await story.acquire(holder, 'doc', { lease })

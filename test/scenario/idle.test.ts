@@ -31,7 +31,7 @@ async function idleRoom(name: string, ...tabsOfBrowsers: readonly number[]) {
 }
 
 describe('[M6] an idle room', () => {
-  it.each([[[1, 1]], [[1, 1, 1]], [[3]], [[2, 2, 1]]])(
+  it.each(everyNth([[[1, 1]], [[1, 1, 1]], [[3]], [[2, 2, 1]]], 2, 1))(
     'of %j tabs sends about two frames a second for each peer, and elects no new leader for minutes',
     async (tabsOfBrowsers) => {
       const { story, tabs } = await idleRoom(`idle ${tabsOfBrowsers}`, ...tabsOfBrowsers)

@@ -60,7 +60,28 @@ it('a removed finding stays removed, and its offline editor is offered the whole
   await done(Promise.all([ben.write('a', 'Loose rail').finish(), ben.report.move('b', 2)]))
   await done(Promise.all([ann.report.remove('a'), ann.report.remove('b')]))
   expect(await meet()).toBe('c')
-  expect(ben.room.unmerged.current).toMatchObject([{ value: { text: 'Loose rail', place: expect.any(String) } }])
+  expect(ben.room.unmerged.current.map(({ value }) => value)).toEqual([{ text: 'Loose rail' }])
+  await done(ben.room.store.set('report/finding/a', { text: 'Loose rail' }))
+  expect(await meet()).toBe('ac')
+})
+
+it('the later of two moves of one finding counts, and nothing is asked', async () => {
+  const { ann, ben, network, done, meet } = await open()
+  network.goOffline('ben')
+  await done(ann.report.move('c', 0))
+  await network.advance(15_000)
+  await done(ben.report.move('c', 1))
+  expect(await meet()).toBe('acb')
+  expect([ann.room.unmerged.current, ben.room.unmerged.current]).toEqual([[], []])
+})
+
+it('a finding with its place in its record keeps that place, and one without any comes last', async () => {
+  const { ann, done, meet } = await open()
+  await done(ann.room.store.set('report/finding/x', { place: 'Zz' }))
+  await done(ann.room.store.set('report/finding/0', {}))
+  expect(await meet()).toBe('xabc0')
+  await done(Promise.all([ann.report.add('d'), ann.report.move('x', 1)]))
+  expect(await meet()).toBe('axbc0d')
 })
 
 it('a sign-off holds only for the content and the order that its signer saw', async () => {

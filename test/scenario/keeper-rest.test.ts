@@ -1,13 +1,13 @@
 import { describe, expect, it, vi } from 'vitest'
 import { serverPatienceMs } from '../../src/network/server-relay.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { inTurns, range } from '../thorough.js'
 import { lease, night, Office } from './office.js'
 import { RelayServer } from './relay-server.js'
 import { metricsOf, Story } from './story.js'
 
 /** Instants within a slow heartbeat, ms. */
-const instants = isThorough ? Array.from({ length: 13 }, (_, n) => n * 200) : [0, 900, 2_300]
+const instants = inTurns([0, 900, 2_300], range(13, 0, 200), 4)
 const connectedAt = (tab: SimTab): number => tab.page.members.filter(({ connected }) => connected).length
 
 describe('[M6] a keeper that is the only voter', { timeout: 120_000 }, () => {

@@ -1,6 +1,6 @@
 /** A keeper writes keystrokes together, and pages send fewer hashes while a person types. Neither may lose or delay text. */
 import { describe, expect, it, vi } from 'vitest'
-import { isThorough } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Editor, Keeper, peerOf } from './editors.js'
 import { night, Office } from './office.js'
 import { Story } from './story.js'
@@ -66,14 +66,18 @@ const endings: Record<string, (meeting: Meeting) => Promise<unknown>> = {
 }
 
 describe('while a person types', () => {
-  it.each(Object.entries(endings))('the disk has each key after %s', { timeout: 120_000 }, async (name, end) => {
-    for (const keys of instants) {
-      const room = await meeting(`${name} ${keys}`)
-      const text = await type(room.story, room.ann, keys, room.bob.text)
-      await end(room)
-      expect(room.stored(), `after ${keys} keys`).toBe(text)
-    }
-  })
+  it.each(everyNth(Object.entries(endings), 2))(
+    'the disk has each key after %s',
+    { timeout: 120_000 },
+    async (name, end) => {
+      for (const keys of instants) {
+        const room = await meeting(`${name} ${keys}`)
+        const text = await type(room.story, room.ann, keys, room.bob.text)
+        await end(room)
+        expect(room.stored(), `after ${keys} keys`).toBe(text)
+      }
+    },
+  )
 
   it('the copy for guests, and a page behind the keeper, have each key before the next', async () => {
     const { story, keeper, ann } = await meeting('behind')

@@ -3,6 +3,7 @@ import type { Lock } from '../../src/client/locks/lock.js'
 import { encodeInstruction } from '../../src/machine/instruction.js'
 import { findSessionOfPeer } from '../../src/machine/session/view.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 const lease = 4_000
@@ -129,7 +130,7 @@ describe('a lease', () => {
     expect(lock.state).toBe('held')
   })
 
-  it.each([-1, 1])('[C1][C2] does not change when wall clocks jump by %i years', async (years) => {
+  it.each(everyNth([-1, 1], 2))('[C1][C2] does not change when wall clocks jump by %i years', async (years) => {
     const story = new Story('years', { ...withLease(lease), registrar: true })
     const tabs = await story.open(1, 1, 1)
     const held = tabs.map((tab, i) => story.ask(tab, `doc ${i}`))

@@ -88,7 +88,8 @@ describe('[M8] leave()', () => {
     const { story, leader, others } = await gather('own disk', [1, 1, 1])
     for (const disk of others[0].browser.disks.values()) disk.condition.stallMs = 60_000
     await story.settle(others[0].page.room.store.set('own', 1))
-    await story.settle(others[0].page.room.leave(), 6_000)
+    // The bound of 4.8 s begins again with a new leader, which a few runs of a hundred have.
+    await story.settle(others[0].page.room.leave(), 10_000)
     await write(story, leader)
   })
 

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { pagesReturnWithin } from '../../src/host/leader/only-keepers.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { everyNth } from '../thorough.js'
 import { lease, night, Office } from './office.js'
 
 const ends = {
@@ -28,7 +28,7 @@ const all = occasions.flatMap((occasion) =>
   ),
 )
 /** The sample takes every 53rd ending. That step reaches each occasion, way, number of people and distance. */
-const endings = all.filter((_, i) => isThorough || i % 53 === 0)
+const endings = everyNth(all, 53)
 
 describe('[M9] a running server grants the lock', () => {
   it.each(endings)('around $occasion: $people people, $way, $apart ms apart', async (ending) => {

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { decodeValue } from '../../src/shared/value.js'
 import { Prng } from '../../src/simulation/doubles/prng.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { inTurns, range } from '../thorough.js'
 import { storeOf } from './apart.js'
 import { type Gates, openGates } from './gates.js'
 
@@ -52,7 +52,7 @@ async function workApart({ story, gates, part, connect, meet }: Gates, prng: Prn
 const idsOf = (item: { readonly value: Uint8Array } | null): number[] =>
   item ? (decodeValue(item.value) as number[]) : []
 
-it.each(Array.from({ length: isThorough ? 30 : 2 }, (_, i) => `splits ${i}`))(
+it.each(inTurns([0, 1], range(30), 5).map((i) => `splits ${i}`))(
   '[N4] no write is lost unlisted, applied twice or replaced unseen: %s',
   async (seed) => {
     const venue = await openGates(seed)

@@ -124,6 +124,32 @@ describe('[N3] recover()', () => {
     expect(lineagesOf(tabs).size).toBe(1)
   })
 
+  it.each([0, 500, 1_000])(
+    'works %i ms after the status says no-quorum, although a peer on a busy machine still counts on the dead leader',
+    async (after) => {
+      const story = new Story(`a busy peer ${after}`, abroad)
+      const tabs = await story.open(1, 1, 1)
+      const leader = story.leaderOf(tabs)
+      const [ann, bob] = tabs.filter((tab) => tab !== leader) as [SimTab, SimTab]
+      await story.settle(Promise.all([ann, bob].map((tab) => tab.page.room.setRole('learner'))))
+      await story.until(() => story.sim.leader?.host.status.configuration.voters.length === 1, 30_000, 'one voter')
+      // Stalls lengthen his election time-out (M5).
+      const { thread } = story.hostOf(bob)
+      for (let stall = 0; stall < 3; stall += 1) {
+        thread.block()
+        await story.pass(950)
+        thread.unblock()
+        await story.settle(bob.page.room.store.set('stall', stall))
+      }
+      leader.crash()
+      await withoutQuorum(story, [ann])
+      await story.pass(after)
+      await story.settle(ann.page.room.recover(accepted))
+      await story.settle(bob.page.room.store.set('text', 'after'))
+      expect(lineagesOf([ann, bob]).size).toBe(1)
+    },
+  )
+
   it.each([1, 2])('stalls no peer that had agreed, if %i pages call it and it is refused', async (calls) => {
     const story = new Story('withdrawn', abroad)
     const tabs = await story.open(1, 1, 1, 1)

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { defaultLimits, defaultSettings } from '../../src/machine/settings.js'
 import { fairWeather } from '../../src/simulation/doubles/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { inTurns, isThorough, range } from '../thorough.js'
 import { Editor } from './editors.js'
 import { RelayServer } from './relay-server.js'
 import { Story } from './story.js'
@@ -222,7 +222,7 @@ describe.each(['goes on', 'closes', 'falls silent'] as const)('[F6] if the serve
   )
 })
 
-it.each(isThorough ? Array.from({ length: 20 }, (_, i) => 200 + 100 * i) : [300, 700, 1_900])(
+it.each(inTurns([300, 700, 1_900], range(20, 200, 100), 5))(
   '[F6] a newcomer whose server stops after %i ms, while WebRTC still connects, gets in over WebRTC',
   async (ms) => {
     const { story, server, member, arrive } = await found('both')

@@ -4,7 +4,7 @@ import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import { Prng } from '../../src/simulation/doubles/prng.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { createNetwork } from '../../src/testing/index.js'
-import { everyNth, isThorough } from '../thorough.js'
+import { everyNth, isFull, isThorough } from '../thorough.js'
 import {
   abroad,
   accepted,
@@ -269,7 +269,7 @@ it('[N12] a tab that opens while the last one still closes is ready within 4 s t
   expect([room.status, (await room.store.get('title'))?.value]).toEqual(['ready', 'Monday'])
 })
 
-const forks = isThorough ? 1_000 : 5
+const forks = isFull ? 1_000 : isThorough ? 100 : 5
 // Without the simulator's checkers, which look at each history after each event.
 it(`[N12] a room opens and merges after ${forks} forks`, { timeout: 1_800_000 }, async () => {
   const network = createNetwork()

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { ComityError } from '../../src/client/errors.js'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { inTurns, range } from '../thorough.js'
 import { abroad, ready, set, storeOf } from './apart.js'
 import { Story } from './story.js'
 
@@ -100,7 +100,7 @@ describe('[N10] a restored profile', () => {
     expect((await team.visit(copy)).page.peerId).toBe(peerId)
   })
 
-  const seeds = Array.from({ length: isThorough ? 20 : 1 }, (_, i) => i)
+  const seeds = inTurns([0], range(20), 5)
   it.each(seeds)(
     'gives up all its identities, reports none as gone, and leaves its twin the lock (%i)',
     async (seed) => {
@@ -127,7 +127,7 @@ describe('[N10] a restored profile', () => {
     await expectMerged(restored)
   })
 
-  const steps = Array.from({ length: isThorough ? 60 : 3 }, (_, i) => (isThorough ? 4 : 15) * i)
+  const steps = inTurns([0, 15, 30], range(60, 0, 4), 7)
   it.each(steps)('loses none of that in a crash %i events after it has heard', async (events) => {
     const { team, restored, expectMerged } = await afterWritesAlone(`crash ${events}`)
     let passed = 0
@@ -138,93 +138,90 @@ describe('[N10] a restored profile', () => {
   })
 })
 
-describe.each(Array.from({ length: isThorough ? 10 : 1 }, (_, i) => i))(
-  '[N11] a backup of an open room (%i)',
-  (seed) => {
-    /** All tabs have this store, and only one of them gets a lock. */
-    async function expectOneRoom(team: Team, tabs: readonly SimTab[], store: object): Promise<void> {
-      await team.pass(15_000)
-      for (const tab of tabs) expect(await storeOf(team, tab)).toEqual(store)
-      const asked = tabs.map((tab) => team.ask(tab, 'doc'))
-      await team.pass(2_000)
-      expect(asked.filter(({ at }) => at !== null)).toHaveLength(1)
-    }
+describe.each(inTurns([0], range(10), 5))('[N11] a backup of an open room (%i)', (seed) => {
+  /** All tabs have this store, and only one of them gets a lock. */
+  async function expectOneRoom(team: Team, tabs: readonly SimTab[], store: object): Promise<void> {
+    await team.pass(15_000)
+    for (const tab of tabs) expect(await storeOf(team, tab)).toEqual(store)
+    const asked = tabs.map((tab) => team.ask(tab, 'doc'))
+    await team.pass(2_000)
+    expect(asked.filter(({ at }) => at !== null)).toHaveLength(1)
+  }
 
-    it.each([
-      { tabs: 1, writesAlone: 0 },
-      { tabs: 1, writesAlone: 40 },
-      { tabs: 3, writesAlone: 1 },
-    ])(
-      'counts as a copy if its $tabs tabs were the only voters, after $writesAlone writes alone',
-      async ({ tabs, writesAlone }) => {
-        const team = new Team(`open ${seed}`)
-        team.allowSecondLog()
-        const ann = await team.visit()
-        const more: SimTab[] = []
-        while (more.length < tabs - 1) more.push(await team.visit(ann.browser))
-        await team.pass(6_000)
-        await set(team, ann, 'before', 'of Ann')
-        const copy = team.backUp(ann)
-        let bob = await team.visit()
-        await team.pass(6_000)
-        await set(team, ann, 'after', 'of Ann')
-        for (const tab of [...more, ann]) await team.close(tab)
-        await set(team, bob, 'later', 'of Bob')
-        if (writesAlone > 0) {
-          await team.close(bob)
-          const alone = await team.visit(copy)
-          for (let i = writesAlone; i > 0; i--) await set(team, alone, 'alone', `${i}`)
-          await team.close(alone)
-          bob = await team.visit(bob.browser)
-        }
-        const held = await team.acquire(bob, 'of Bob')
-
-        const restored = team.sim.openTab(copy)
-
-        await team.renewed(restored, ann)
-        const store = { before: 'of Ann', after: 'of Ann', later: 'of Bob', ...(writesAlone > 0 && { alone: '1' }) }
-        await expectOneRoom(team, [restored, bob], store)
-        expect(held.state).toBe('held')
-      },
-    )
-
-    it.each(['at once', 'later'])(
-      'loses no write by a majority with a voter that was behind: the third returns %s',
-      async (when) => {
-        const team = new Team(`three ${seed}`)
-        team.allowSecondLog()
-        const [ann, bob, cid] = (await team.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
-        const copy = team.backUp(ann)
-        cid.crash()
-        await set(team, bob, 'seat', 'of Bob')
-        await team.pass(1_000)
-        for (const tab of [ann, bob]) tab.crash()
-        // A tab that opens before the crashed one has freed its identity gets a new one, without the log.
-        await team.pass(1_000)
-        const { user } = bob.page.room
-
-        const [restored, behind] = [team.sim.openTab(copy), team.sim.openTab(cid.browser)]
-        const written = team.watch(behind.page.room.store.set('note', 'of Cid'))
-        if (when === 'later') await team.until(() => written.at !== null, 30_000)
-        const third = team.sim.openTab(bob.browser)
-
-        await expectOneRoom(team, [restored, behind, third], { seat: 'of Bob', note: 'of Cid' })
-        expect(third.page.room.user).toBe(user)
-      },
-    )
-
-    it('catches up under its old id if it could commit nothing without a peer that knows more', async () => {
-      const team = new Team(`pair ${seed}`)
-      const [bob, ann] = (await team.open(1, 1)) as [SimTab, SimTab]
+  it.each([
+    { tabs: 1, writesAlone: 0 },
+    { tabs: 1, writesAlone: 40 },
+    { tabs: 3, writesAlone: 1 },
+  ])(
+    'counts as a copy if its $tabs tabs were the only voters, after $writesAlone writes alone',
+    async ({ tabs, writesAlone }) => {
+      const team = new Team(`open ${seed}`)
       team.allowSecondLog()
+      const ann = await team.visit()
+      const more: SimTab[] = []
+      while (more.length < tabs - 1) more.push(await team.visit(ann.browser))
+      await team.pass(6_000)
+      await set(team, ann, 'before', 'of Ann')
       const copy = team.backUp(ann)
+      let bob = await team.visit()
+      await team.pass(6_000)
       await set(team, ann, 'after', 'of Ann')
-      ann.crash()
+      for (const tab of [...more, ann]) await team.close(tab)
+      await set(team, bob, 'later', 'of Bob')
+      if (writesAlone > 0) {
+        await team.close(bob)
+        const alone = await team.visit(copy)
+        for (let i = writesAlone; i > 0; i--) await set(team, alone, 'alone', `${i}`)
+        await team.close(alone)
+        bob = await team.visit(bob.browser)
+      }
+      const held = await team.acquire(bob, 'of Bob')
 
       const restored = team.sim.openTab(copy)
 
-      await expectOneRoom(team, [restored, bob], { after: 'of Ann' })
-      expect(restored.page.peerId).toBe(ann.page.peerId)
-    })
-  },
-)
+      await team.renewed(restored, ann)
+      const store = { before: 'of Ann', after: 'of Ann', later: 'of Bob', ...(writesAlone > 0 && { alone: '1' }) }
+      await expectOneRoom(team, [restored, bob], store)
+      expect(held.state).toBe('held')
+    },
+  )
+
+  it.each(['at once', 'later'])(
+    'loses no write by a majority with a voter that was behind: the third returns %s',
+    async (when) => {
+      const team = new Team(`three ${seed}`)
+      team.allowSecondLog()
+      const [ann, bob, cid] = (await team.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
+      const copy = team.backUp(ann)
+      cid.crash()
+      await set(team, bob, 'seat', 'of Bob')
+      await team.pass(1_000)
+      for (const tab of [ann, bob]) tab.crash()
+      // A tab that opens before the crashed one has freed its identity gets a new one, without the log.
+      await team.pass(1_000)
+      const { user } = bob.page.room
+
+      const [restored, behind] = [team.sim.openTab(copy), team.sim.openTab(cid.browser)]
+      const written = team.watch(behind.page.room.store.set('note', 'of Cid'))
+      if (when === 'later') await team.until(() => written.at !== null, 30_000)
+      const third = team.sim.openTab(bob.browser)
+
+      await expectOneRoom(team, [restored, behind, third], { seat: 'of Bob', note: 'of Cid' })
+      expect(third.page.room.user).toBe(user)
+    },
+  )
+
+  it('catches up under its old id if it could commit nothing without a peer that knows more', async () => {
+    const team = new Team(`pair ${seed}`)
+    const [bob, ann] = (await team.open(1, 1)) as [SimTab, SimTab]
+    team.allowSecondLog()
+    const copy = team.backUp(ann)
+    await set(team, ann, 'after', 'of Ann')
+    ann.crash()
+
+    const restored = team.sim.openTab(copy)
+
+    await expectOneRoom(team, [restored, bob], { after: 'of Ann' })
+    expect(restored.page.peerId).toBe(ann.page.peerId)
+  })
+})

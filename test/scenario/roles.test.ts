@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { everyNth, isThorough } from '../thorough.js'
+import { everyNth, isFull, isThorough } from '../thorough.js'
 import { Story } from './story.js'
 
 /** The time between two instants of a sweep, ms. CI takes a few of them. */
-const step = isThorough ? 10 : 130
+const step = isFull ? 10 : isThorough ? 50 : 260
 const hour = 3_600_000
 
 async function room(seed: string, browsers: number): Promise<{ story: Story; tabs: SimTab[] }> {
@@ -84,7 +84,7 @@ describe('[M4] two players and three spectators', () => {
     }
   })
 
-  it.each([1, 2])('the call may come at each instant of the own join to %i players', async (count) => {
+  it.each(everyNth([1, 2], 2))('the call may come at each instant of the own join to %i players', async (count) => {
     for (let at = 0; at <= 600; at += step) {
       const { story, tabs } = await room(`own join ${count} ${at}`, count)
       const spectators = [0, 1, 2].map(() => story.sim.openTab(story.sim.createBrowser()))

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { SilenceRecords } from '../../src/host/leader/silence-records.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { inTurns, isThorough, range } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 const lease = 10_000
@@ -36,7 +36,7 @@ it.each(isThorough ? [4_000, 6_000, 9_000] : [6_000])(
   },
 )
 
-const returns = isThorough ? Array.from({ length: 41 }, (_, i) => 2_000 + i * 100) : [6_000]
+const returns = inTurns([6_000], range(41, 2_000, 100), 5)
 
 it.each(returns)('[S14] a holder that is heard %i ms into a term has a whole lease again', async (ms) => {
   const { story, holder, others, lock, isTaken, reloadLeader } = await begin(`heard ${ms}`)

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Clock } from '../../src/shared/instant.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 const lease = 4_000
@@ -40,31 +41,34 @@ function sleep(story: Story, tabs: readonly SimTab[], ms: number): void {
 }
 
 describe('[C2][C3] a device that sleeps', () => {
-  it('and is a follower wakes after minutes to a queue of messages, calls no election, and does not count on its old lock', async () => {
-    const { story, leader, one, two } = await room('follower sleeps')
-    const lock = await story.acquire(one, 'doc')
-    const term = termOf(story)
-    sleep(story, [one], 3 * minute)
-    const next = await story.acquire(two, 'doc')
-    await story.pass(3 * minute - (story.now % 1) - 5_000)
-    expect(lock.state).not.toBe('held')
-    // Looks after every event while it wakes. The checkers look for two holders, and this one at
-    // the page's first own lines.
-    const seen = new Set<string>()
-    await story.until(
-      () => {
-        seen.add(lock.state)
-        return one.page.room.status === 'ready' && lock.state === 'lost'
-      },
-      minute,
-      'its return',
-    )
-    await story.pass(5_000)
-    expect([...seen].sort()).toEqual(['lost', 'unsure'])
-    expect(next.state).toBe('held')
-    expect(termOf(story)).toBe(term)
-    expect(story.sim.leader?.self.peerId).toBe(leader.page.peerId)
-  })
+  it.runIf(isThorough)(
+    'and is a follower wakes after minutes to a queue of messages, calls no election, and does not count on its old lock',
+    async () => {
+      const { story, leader, one, two } = await room('follower sleeps')
+      const lock = await story.acquire(one, 'doc')
+      const term = termOf(story)
+      sleep(story, [one], 3 * minute)
+      const next = await story.acquire(two, 'doc')
+      await story.pass(3 * minute - (story.now % 1) - 5_000)
+      expect(lock.state).not.toBe('held')
+      // Looks after every event while it wakes. The checkers look for two holders, and this one at
+      // the page's first own lines.
+      const seen = new Set<string>()
+      await story.until(
+        () => {
+          seen.add(lock.state)
+          return one.page.room.status === 'ready' && lock.state === 'lost'
+        },
+        minute,
+        'its return',
+      )
+      await story.pass(5_000)
+      expect([...seen].sort()).toEqual(['lost', 'unsure'])
+      expect(next.state).toBe('held')
+      expect(termOf(story)).toBe(term)
+      expect(story.sim.leader?.self.peerId).toBe(leader.page.peerId)
+    },
+  )
 
   it.each([
     ['performance.now counts it', true, {}, ['unsure', 'unsure', 'unsure']],

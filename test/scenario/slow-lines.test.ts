@@ -3,6 +3,7 @@ import type { Progress } from '../../src/contract/messages.js'
 import { defaultLimits, defaultSettings } from '../../src/machine/settings.js'
 import { fairWeather } from '../../src/simulation/doubles/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth } from '../thorough.js'
 import { Story } from './story.js'
 
 const kinds = ['log', 'snapshot', 'variables'] as const
@@ -112,7 +113,7 @@ describe('a newcomer on a slow line', () => {
   })
 })
 
-it.each([150, 300])(
+it.each(everyNth([150, 300], 2))(
   '[M5] a newcomer %i ms from the room keeps its leader while a snapshot fills its line',
   async (delay) => {
     const { newcomer, finish } = await arrive('snapshot', { delay })

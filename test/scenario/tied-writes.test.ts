@@ -1,7 +1,7 @@
 /** The keys of one transaction stay consistent through a merge, and carried writes keep their order. */
 import { describe, expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { inTurns, isThorough, range } from '../thorough.js'
 import { abroad, allInOne, get, lease, ready, set, storeOf, visit } from './apart.js'
 import { Story, withLease } from './story.js'
 
@@ -106,23 +106,27 @@ describe('[N4] notes that share an index, with more bytes than a transaction tak
     },
   )
 
-  it('cross a slow line once each way, while the other group keeps its lock', { timeout: 120_000 }, async () => {
-    const { story, office, ann, copied, begin, meet } = await withNotes(30, 50_000)
-    const lock = await story.acquire(office, 'door')
-    story.sim.ether.narrow(ann.browser.id, 250)
-    await begin()
-    await story.until(() => ann.browser.merges?.ended.length === 0, 300_000)
-    await meet()
-    expect([copied().length, listedBy(ann), lock.state]).toEqual([30, [], 'held'])
-    // A repeated command would hold up a write for 48 s, the time of 1.5 MB on this line.
-    for (let i = 0; i < 15; i++) {
-      await story.settle(office.page.room.counter('count').add(), 2_000)
-      await story.pass(4_000)
-    }
-  })
+  it.runIf(isThorough)(
+    'cross a slow line once each way, while the other group keeps its lock',
+    { timeout: 120_000 },
+    async () => {
+      const { story, office, ann, copied, begin, meet } = await withNotes(30, 50_000)
+      const lock = await story.acquire(office, 'door')
+      story.sim.ether.narrow(ann.browser.id, 250)
+      await begin()
+      await story.until(() => ann.browser.merges?.ended.length === 0, 300_000)
+      await meet()
+      expect([copied().length, listedBy(ann), lock.state]).toEqual([30, [], 'held'])
+      // A repeated command would hold up a write for 48 s, the time of 1.5 MB on this line.
+      for (let i = 0; i < 15; i++) {
+        await story.settle(office.page.room.counter('count').add(), 2_000)
+        await story.pass(4_000)
+      }
+    },
+  )
 
   /** From the end of Ann's history until after the carry, ms. */
-  const instants = isThorough ? Array.from({ length: 40 }, (_, i) => 25 * i) : [0, 300, 450, 1_000]
+  const instants = inTurns([0, 300, 450, 1_000], range(40, 0, 25), 5)
 
   it('are all there or all missing, whenever their page crashes', { timeout: 120_000 }, async () => {
     const counts = new Set<number>()
@@ -178,9 +182,9 @@ describe('[N4] a carry of 1 MB', () => {
   }
 
   const carried = JSON.stringify([undefined, 'edited', []])
-  const instants = isThorough ? Array.from({ length: 15 }, (_, i) => 2 * i) : [0, 2, 8, 16, 28]
+  const instants = inTurns([0, 2, 8, 16, 28], range(15, 0, 2), 3)
 
-  it.each([
+  it.runIf(isThorough).each([
     ['title', [carried, JSON.stringify(['old', undefined, ['deletion draft conditional', 'key final conditional']])]],
     [
       'final',

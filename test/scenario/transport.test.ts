@@ -3,7 +3,7 @@ import { SignalingClient } from '../../src/signaling/client/client.js'
 import { TransportChannel } from '../../src/signaling/transport/channel.js'
 import { Bus } from '../../src/signaling/transport/test-bus.js'
 import type { Thread } from '../../src/simulation/doubles/thread.js'
-import { isThorough } from '../thorough.js'
+import { inTurns, range } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 /** The pages of this story find and found their room by the shipped client, over a bus. */
@@ -48,7 +48,7 @@ function storyOver(seed: string, loss: number): Story {
 }
 
 describe.each([0, 0.2, 0.8])('[N7] browsers that found a room together, with a loss of %d', (loss) => {
-  const seeds = Array.from({ length: !isThorough ? 1 : loss > 0.5 ? 30 : 200 }, (_, i) => i)
+  const seeds = inTurns([0], range(loss > 0.5 ? 30 : 200), 9)
 
   it.each(seeds)('end in one room with every key, seed %i', async (seed) => {
     const story = storyOver(`transport ${loss} ${seed}`, loss)

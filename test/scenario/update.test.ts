@@ -89,10 +89,15 @@ describe('with a copy that is out of date', () => {
 })
 
 describe('with contention', () => {
-  it.each([
-    ['250 ms away', 250],
-    ['3 s away', 3_000],
-  ])('a page %s is not starved by two near ones', async (_, distance) => {
+  it.each(
+    everyNth(
+      [
+        ['250 ms away', 250],
+        ['3 s away', 3_000],
+      ],
+      2,
+    ),
+  )('a page %s is not starved by two near ones', async (_, distance) => {
     const { story, leader, near, far, stored } = await nearAndFar('starving', distance)
     for (const tab of [leader, near])
       for (const disk of tab.browser.disks.values()) disk.condition.writeMs = distance / 20

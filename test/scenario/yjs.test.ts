@@ -10,7 +10,7 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { createNetwork } from '../../src/testing/index.js'
 import { ComityProvider, type ProviderOptions } from '../../src/yjs/index.js'
 import { changed, cut } from '../damage.js'
-import { isThorough } from '../thorough.js'
+import { everyNth, inTurns, range } from '../thorough.js'
 import { metricsOf, Story } from './story.js'
 
 /** A page with a document. */
@@ -150,27 +150,24 @@ describe('a Yjs document', () => {
     },
   )
 
-  it.each(Array.from({ length: isThorough ? 20 : 2 }, (_, i) => i))(
-    'becomes equal after links broke, seed %i',
-    async (seed) => {
-      const { story, editors } = await threeEditors(`storm ${seed}`)
-      const prng = story.sim.world.prng.fork('storm')
-      for (let step = 0; step < 150; step++) {
-        const [one, other] = [prng.pick(editors), prng.pick(editors)]
-        if (one.text.length > 0 && prng.chance(0.3)) one.text.delete(0, 1)
-        else one.text.insert(0, `${step} `)
-        if (prng.chance(0.1)) story.sim.ether.breakLinks(one.peerId, other.peerId)
-        if (prng.chance(0.05)) one.provider.disconnect()
-        else if (prng.chance(0.3)) one.provider.connect()
-        await story.pass(prng.pick([1, 20, 200]))
-      }
-      for (const { provider } of editors) provider.connect()
-      await story.until(() => areEqual(editors) && editors.every(({ provider }) => provider.synced), 20_000)
-      expect(editors.flatMap(({ errors }) => errors)).toEqual([])
-    },
-  )
+  it.each(inTurns([0], range(20), 7))('becomes equal after links broke, seed %i', async (seed) => {
+    const { story, editors } = await threeEditors(`storm ${seed}`)
+    const prng = story.sim.world.prng.fork('storm')
+    for (let step = 0; step < 150; step++) {
+      const [one, other] = [prng.pick(editors), prng.pick(editors)]
+      if (one.text.length > 0 && prng.chance(0.3)) one.text.delete(0, 1)
+      else one.text.insert(0, `${step} `)
+      if (prng.chance(0.1)) story.sim.ether.breakLinks(one.peerId, other.peerId)
+      if (prng.chance(0.05)) one.provider.disconnect()
+      else if (prng.chance(0.3)) one.provider.connect()
+      await story.pass(prng.pick([1, 20, 200]))
+    }
+    for (const { provider } of editors) provider.connect()
+    await story.until(() => areEqual(editors) && editors.every(({ provider }) => provider.synced), 20_000)
+    expect(editors.flatMap(({ errors }) => errors)).toEqual([])
+  })
 
-  it.each(['direct', 'carried'])(
+  it.each(everyNth(['direct', 'carried'], 2, 1))(
     'of 10 MB comes once, %s and over a cut, while locks and cursors go on',
     async (way) => {
       const { story, tabs } = await threeBrowsers(`large ${way}`)

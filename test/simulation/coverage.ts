@@ -170,6 +170,8 @@ export const branches: readonly string[] = [
   'ballot key-changed',
   'ballot fence-lost',
   'ballot withdrawn',
+  'ballot outlasts proposer',
+  'ballot voter gone',
   'election leader beaten',
   'answer election.anointed',
   'task free again',

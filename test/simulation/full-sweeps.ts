@@ -14,7 +14,7 @@ export function runFullSweeps(only: string): boolean {
     console.error(`no unit test file with "${only}" in its path has seeds, instants or sizes that CI leaves out`)
     return false
   }
-  const env = { ...process.env, COMITY_TEST: 'all', COMITY_PART: '' }
+  const env = { ...process.env, COMITY_TEST: 'full', COMITY_PART: '' }
   const command = npmCommand(['run', '--silent', 'test:unit', '--', ...files])
   return spawnSync(...command, { cwd: root, env, stdio: 'inherit' }).status === 0
 }

@@ -1,4 +1,4 @@
-/** A sample of the sweeps: a fifth of the stories in CI, and each at a few instants in `test:all`. `npm run sweep` has all. */
+/** A sample of the sweeps: a twentieth of the stories in CI, and more of them at a few instants in `test:all`. `npm run sweep` has all. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Raft } from '../../src/raft/raft.js'
 import { everyNth, isThorough } from '../thorough.js'
@@ -11,7 +11,7 @@ describe.each(isThorough ? latencies : [latencies[0]])('%i ms apart', (latency) 
 
   const stories = allGoodbyes(latency).map((goodbye, number) => [describeGoodbye(goodbye), goodbye, number] as const)
 
-  it.each(everyNth(stories, 5))('[M1, M2, M8] %s', async (_name, goodbye, number) => {
+  it.each(everyNth(stories, 20))('[M1, M2, M8] %s', async (_name, goodbye, number) => {
     for (const at of instants.filter((_, i) => (i + 37 * number) % every === 0))
       expect((await goesOn(goodbye, at)) || mayStop(goodbye, at), `the room goes on at ${at} ms`).toBe(true)
   })

@@ -1,16 +1,19 @@
 import { expect, it } from 'vitest'
 import { runNights } from '../../src/simulation/nights/nights.js'
-import { isThorough } from '../thorough.js'
+import { inTurns, range } from '../thorough.js'
 
 /** A seed takes one to three seconds of one core, and more with a game. */
-const seeds = isThorough ? Array.from({ length: 40 }, (_, i) => i + 1) : [3, 8]
+const weeks = range(40, 1)
 
-it.each(seeds)('[X1][X4] saved work is in the box and reaches each later visit in week %i', async (seed) => {
-  const { violation } = await runNights(seed, { mailbox: true })
-  expect(violation, `replay: npm run soak -- --nights --mailbox --seed ${seed} --trace`).toBeNull()
-})
+it.each(inTurns([3, 8], weeks, 7))(
+  '[X1][X4] saved work is in the box and reaches each later visit in week %i',
+  async (seed) => {
+    const { violation } = await runNights(seed, { mailbox: true })
+    expect(violation, `replay: npm run soak -- --nights --mailbox --seed ${seed} --trace`).toBeNull()
+  },
+)
 
-it.each(isThorough ? seeds : [2])('[X11] the same holds with changes in week %i', async (seed) => {
+it.each(inTurns([2], weeks, 7))('[X11] the same holds with changes in week %i', async (seed) => {
   const { violation } = await runNights(seed, { mailbox: true, changes: true })
   expect(violation, `replay: npm run soak -- --nights --mailbox --box changes --seed ${seed} --trace`).toBeNull()
 })

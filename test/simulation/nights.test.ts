@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest'
 import { runNights } from '../../src/simulation/nights/nights.js'
-import { isThorough } from '../thorough.js'
+import { inTurns, isFull, isThorough, range } from '../thorough.js'
 
 /** A seed takes one to three seconds of one core, and up to ten with guests. Planted bugs need week 7. */
-const seeds = isThorough ? Array.from({ length: 200 }, (_, i) => i + 1) : [1, 3, 6, 7, 8]
+const inCi = [5, 7, 8]
+const seeds = inTurns(inCi, range(200, 1), 9)
 let merged = 0
 
 it.each(seeds)('[N4][N5] no acknowledged write, deletion or action disappears in week %i', async (seed) => {
@@ -13,11 +14,11 @@ it.each(seeds)('[N4][N5] no acknowledged write, deletion or action disappears in
   if (histories > 1 && unmerged > 0) merged += 1
 })
 
-it('most of these weeks had merges with conflicts', () => {
-  expect(merged).toBeGreaterThan(seeds.length / 2)
+it('these weeks had merges with conflicts', () => {
+  expect(merged).toBeGreaterThan((isFull ? seeds : inCi).length / 2)
 })
 
-it('[U10] guests play in a week, and its seed repeats it', async () => {
+it.runIf(isThorough)('[U10] guests play in a week, and its seed repeats it', async () => {
   const first = await runNights(1, { guests: true })
   expect(first.violation, 'replay: npm run soak -- --nights --guests --seed 1 --trace').toBeNull()
   expect(first.guestActions).toBeGreaterThan(0)

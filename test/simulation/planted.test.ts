@@ -1,13 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../../src/simulation/run.js'
-import { isThorough } from '../thorough.js'
+import { inTurns, range } from '../thorough.js'
 import { plantedBugs } from './planted.js'
 
-/**
- * A run of this file alone plants the bugs that show within this many seeds. The others take up to a minute each.
- */
-const seedsMax = isThorough ? Number.POSITIVE_INFINITY : 20
-const bugs = plantedBugs.filter(({ within }) => within <= seedsMax)
+/** Each run plants the bugs that show within this many seeds. The others take up to a minute each, so they take turns. */
+const seedsMax = 20
+const due = inTurns([], range(plantedBugs.length), 3)
+const bugs = plantedBugs.filter(({ within }, index) => within <= seedsMax || due.includes(index))
 
 describe('a planted bug is caught', () => {
   it.each(bugs.map((bug) => [bug.rule, bug.name, bug.within, bug] as const))(

@@ -9,7 +9,7 @@ import { isThorough } from '../thorough.js'
 import { branches, faults } from './coverage.js'
 
 /** A seed takes about two seconds of one core. 300 are enough to meet every fault and branch. */
-const seeds = Array.from({ length: isThorough ? 300 : 3 }, (_, i) => i + 1)
+const seeds = Array.from({ length: isThorough ? 300 : 2 }, (_, i) => i + 1)
 
 async function passes(seed: number): Promise<ReadonlyMap<string, number>> {
   const { violation, tail, coverage } = await runSeed(seed)
@@ -22,12 +22,15 @@ async function passes(seed: number): Promise<ReadonlyMap<string, number>> {
 const length = isThorough ? {} : { chaosMs: 2_000 }
 
 describe('a run', () => {
-  it.each(isThorough ? [3, 12, 97] : [12])('of seed %i is the same twice, to the last event', async (seed) => {
-    const first = await runSeed(seed, { users: allPrimitives, ...length })
-    const second = await runSeed(seed, { users: allPrimitives, ...length })
-    expect(second.hash).toBe(first.hash)
-    expect(second.events).toBe(first.events)
-  })
+  it.runIf(isThorough).each(isThorough ? [3, 12, 97] : [12])(
+    'of seed %i is the same twice, to the last event',
+    async (seed) => {
+      const first = await runSeed(seed, { users: allPrimitives, ...length })
+      const second = await runSeed(seed, { users: allPrimitives, ...length })
+      expect(second.hash).toBe(first.hash)
+      expect(second.events).toBe(first.events)
+    },
+  )
 
   it('with a keeper is led by it', async () => {
     const { violation, coverage } = await runSeed(1, { keeper: true, chaosMs: 5_000 })

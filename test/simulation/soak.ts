@@ -266,13 +266,13 @@ async function soak(): Promise<void> {
 /** Starts the process for one core, since a run uses only one thread. */
 function child(at: number, onMessage: (message: Message) => void): Promise<number> {
   const root = join(import.meta.dirname, '../..')
-  const args = ['test/simulation/soak.ts', '--shard', `${at}/${cores}`, '--from', String(first), ...runFlags]
+  const args = ['--shard', `${at}/${cores}`, '--from', String(first), ...runFlags]
   if (values.minutes === undefined) args.push('--seeds', values.seeds)
   else args.push('--minutes', values.minutes)
   if (historyFile !== undefined) args.push('--history', historyFile)
   if (values.coverage) args.push('--coverage')
   return new Promise((resolve) => {
-    const process = fork(join(root, 'scripts/run.mjs'), args, { cwd: root })
+    const process = fork(import.meta.filename, args, { cwd: root })
     process.on('message', (message) => onMessage(message as Message))
     process.on('exit', (code) => resolve(code ?? 1))
   })

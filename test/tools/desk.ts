@@ -4,9 +4,10 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { chromium, expect as eager, type Page } from '@playwright/test'
-import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
+import { chromiumArgs } from '../../scripts/chromium.js'
 import { killGroup, npmCommand } from '../../scripts/processes.js'
 import { root } from '../../scripts/tree.js'
+import { testChromium } from '../chromium.js'
 import { plainEnvironment, unlockVite } from './project.js'
 
 /** How long a step may take, ms: a development server's first page on a busy machine. */
@@ -36,7 +37,7 @@ export async function atDesk(folder: string, work: (desk: Desk) => Promise<void>
   const errors: Error[] = []
   const defer: Desk['defer'] = (close) => void closers.unshift(close)
   const open = async (): Promise<Page> => {
-    const browser = await chromium.launch({ executablePath: ensureChromium().path, args: [...chromiumArgs] })
+    const browser = await chromium.launch({ executablePath: testChromium(), args: [...chromiumArgs] })
     defer(() => browser.close())
     const context = await browser.newContext({ ignoreHTTPSErrors: true })
     context.setDefaultTimeout(timeout)

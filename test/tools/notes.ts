@@ -1,17 +1,17 @@
 /** examples/notes as its README says: copied, installed with the tarball, tested, and used by two browsers. */
 
+import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { chromium, expect } from '@playwright/test'
 import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
 import { root } from '../../scripts/tree.js'
-import { copyTree } from '../../src/command/trees.js'
 import { openPages, press, removeAndRestore, shows, writeTogether } from '../browser/notes.js'
 import { statusOf } from '../package/bar.js'
 import type { Tool } from './table.js'
 
 export const notes: Tool = {
   packages: [],
-  prepare: ({ folder }) => copyTree(join(root, 'examples/notes'), folder),
+  prepare: ({ folder }) => cpSync(join(root, 'examples/notes'), folder, { recursive: true }),
   async check(project) {
     await project.run('npm', 'test')
     await project.run('npm', 'run', 'build')

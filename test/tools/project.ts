@@ -1,6 +1,6 @@
 /** A user's project in a temporary folder: it has Comity from npm or git, a page that uses it, and knows nothing of this repository. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import { tmpdir } from 'node:os'
 import { basename, dirname, extname, join } from 'node:path'
@@ -8,7 +8,6 @@ import process from 'node:process'
 import { freePort } from '../../scripts/port.js'
 import { killGroup, npmCommand } from '../../scripts/processes.js'
 import { root } from '../../scripts/tree.js'
-import { copyTree } from '../../src/command/trees.js'
 
 export interface Output {
   readonly status: number | null
@@ -54,7 +53,7 @@ export class Project {
   constructor(parent: string = tmpdir()) {
     this.folder = mkdtempSync(join(parent, 'comity-project-'))
     this.write('package.json', JSON.stringify({ name: 'project', version: '1.0.0', private: true, type: 'module' }))
-    copyTree(join(root, 'test/tools/app'), this.folder)
+    cpSync(join(root, 'test/tools/app'), this.folder, { recursive: true })
   }
 
   /** `npm install` of packages, tarballs or git URLs. */

@@ -19,7 +19,7 @@ const base = '/some/folder/'
 
 /** What a reader types, and the page or section of the first result. */
 const searches: Readonly<Record<string, string>> = {
-  'phone locks': 'reference/failures.html',
+  'phone locks': 'guide/locks.html',
   'view-only': 'guide/guests.html',
   'hidden cards': 'guide/hidden-cards.html',
   offline: 'guide/offline.html',
@@ -166,7 +166,11 @@ function exportsOf(file: string): string[] {
 async function checkApi(page: Page, installed: string): Promise<void> {
   const { exports } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'))
   const wanted = Object.entries<{ types?: string }>(exports).flatMap(([entry, { types }]) =>
-    types ? exportsOf(join(installed, types)).map((name) => `${entry === '.' ? './comity' : entry}.html#${name}`) : [],
+    types
+      ? exportsOf(join(installed, types)).map(
+          (name) => `${entry === '.' ? './comity' : entry.replace(/(?<=\w)\//, '-')}.html#${name}`,
+        )
+      : [],
   )
   await page.goto('reference/api/')
   const listed = await page.locator('main a').evaluateAll((links) => links.map((a) => a.getAttribute('href')))

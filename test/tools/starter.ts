@@ -45,7 +45,7 @@ export const reactStarter: Tool = {
   },
 }
 
-/** The stories of `test/package/board.test.ts`, with the oldest major version of React that the hooks support. */
+/** The stories of `test/package/board.ts`, with the oldest major version of React that the hooks support. */
 export const react18Board: Tool = {
   packages: [],
   async check(project) {

@@ -6,7 +6,7 @@ import { RoomVariable } from '../../src/client/variables/variable.js'
 import type { ConflictStrategy, Variable } from '../../src/index.js'
 import { defaultTiming } from '../../src/machine/settings.js'
 import { encodeValue } from '../../src/shared/value.js'
-import { isThorough } from '../thorough.js'
+import { inTurns, range } from '../thorough.js'
 import { Browser, Page, Room, Tab } from './world.js'
 
 type Items = string[]
@@ -78,14 +78,11 @@ describe('a function that joins all versions', () => {
     for (const list of lists) expect(list.current).toEqual(lists[0]?.current)
   }
 
-  it.each(Array.from({ length: isThorough ? 100 : 6 }, (_, seed) => seed))(
-    'has each of three texts once: seed %i',
-    async (seed) => {
-      const devices = await offline(`three ${seed}`, 3, joining)
-      await devices.meet([0, 1, 2], 20_000)
-      expectEachOnce(devices)
-    },
-  )
+  it.each(inTurns(range(3), range(100), 5))('has each of three texts once: seed %i', async (seed) => {
+    const devices = await offline(`three ${seed}`, 3, joining)
+    await devices.meet([0, 1, 2], 20_000)
+    expectEachOnce(devices)
+  })
 
   it('has each text once if the third device comes later', async () => {
     const devices = await offline('later', 3, joining)
@@ -116,7 +113,7 @@ describe('a function that joins all versions', () => {
   })
 })
 
-describe.each(Array.from({ length: isThorough ? 200 : 6 }, (_, seed) => seed))('seed %i', (seed) => {
+describe.each(inTurns(range(3), range(200), 7))('seed %i', (seed) => {
   const open = (strategy: ConflictStrategy<Items>) => offline(`strategies ${seed}`, 3 + (seed % 3), strategy)
 
   it.each<[string, ConflictStrategy<Items>]>([

@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
 import { printOf } from '../../src/replica/replica.js'
-import { isThorough } from '../thorough.js'
+import { inTurns } from '../thorough.js'
 import { runVariables } from './run.js'
 import { Browser, Page, Room, Tab } from './world.js'
 
@@ -12,7 +12,7 @@ async function passes(seed: number): Promise<void> {
 }
 
 describe('variables of tabs and browsers that come and go, crash and lose their links and disks, become equal and lose nothing', () => {
-  it.each(seeds(isThorough ? 400 : 8))('seed %i', (seed) => passes(seed))
+  it.each(inTurns(seeds(8), seeds(400), 5))('seed %i', (seed) => passes(seed))
 })
 
 /** Some peers with a link to everyone, and others that have links to those alone. */

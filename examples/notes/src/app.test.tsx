@@ -227,7 +227,7 @@ test('the ready check passes with all, can be taken back, and does not wait for 
   await press('Ready')
   await screen.findByText('1 of 2 ready')
   await check.wait()
-  await screen.findByText('✓ All are ready')
+  await screen.findByText('✓ Ready: Ann, Ben')
 
   await press('Ready')
   await screen.findByText('1 of 2 ready')
@@ -238,7 +238,7 @@ test('the ready check passes with all, can be taken back, and does not wait for 
   await press('Ready')
   await screen.findByText('1 of 2 ready')
   await ben.leave()
-  await screen.findByText('✓ All are ready')
+  await screen.findByText('✓ Ready: Ann')
 })
 
 test('the ready check waits for a person who reloads, and not for one whose tab stays closed', async () => {
@@ -260,7 +260,7 @@ test('the ready check waits for a person who reloads, and not for one whose tab 
   expect(readiness()).toBe('1 of 2 ready')
   again.close()
   await act(() => network.advance(15_000))
-  expect(readiness()).toBe('✓ All are ready')
+  expect(readiness()).toBe('✓ Ready: Ann')
 })
 
 test('a person who is ready stays so through her reload, and can take it back then', async () => {
@@ -284,11 +284,11 @@ test('the ready check counts a person with two tabs once, and a double tap once'
   const ready = checks.map((check) => check.wait())
   await screen.findByText('1 of 2 ready')
   await press('Ready')
-  await screen.findByText('✓ All are ready')
+  await screen.findByText('✓ Ready: Ann, Ben')
   await Promise.all(ready)
   await press('Ready', 400)
   await act(network.settle)
-  expect(readiness()).toBe('✓ All are ready')
+  expect(readiness()).toBe('✓ Ready: Ann, Ben')
 })
 
 test('"All notes" stays in the page, which sends the last typing', async () => {

@@ -1,4 +1,5 @@
 import { type Barrier, BarrierBrokenError, RoomLeftError } from 'comity'
+import { observePeople } from 'comity/app'
 import { useObservable, useRoom } from 'comity/react'
 import { type MouseEvent, type ReactNode, useEffect, useEffectEvent, useMemo, useRef, useState } from 'react'
 import type { Tell } from './note'
@@ -11,12 +12,14 @@ export function ReadyCheck({ tell }: { tell: Tell }): ReactNode {
   const room = useRoom()
   // With lasting arrivals a person stays ready through a reload, and the check also waits for a person who comes late.
   const barrier = useMemo(() => room.barrier('ready', { parties: 1, lasting: true }), [room])
-  const { parties } = useObservable(barrier.observe())
+  const { parties, isLive } = useObservable(barrier.observe())
+  const people = useObservable(observePeople(room))
   const ready = parties.filter(({ state }) => state === 'arrived')
-  const hasArrived = ready.some(({ user }) => user === room.user)
+  const hasArrived = isLive && ready.some(({ user }) => user === room.user)
   /** Aborting it takes the person's arrival back. Null while she is not ready. */
   const [withdrawal, setWithdrawal] = useState<AbortController | null>(null)
-  const [hasPassed, setHasPassed] = useState(false)
+  /** The users who were ready when the check passed. It passes without a person who has lost her place. */
+  const [passed, setPassed] = useState<readonly string[]>([])
   const tappedAt = useRef(Number.NEGATIVE_INFINITY)
 
   // The place ends when the page leaves the room.
@@ -25,10 +28,10 @@ export function ReadyCheck({ tell }: { tell: Tell }): ReactNode {
   const arrive = (): void => {
     const own = new AbortController()
     setWithdrawal(own)
-    setHasPassed(false)
+    setPassed([])
     barrier
       .wait({ signal: own.signal })
-      .then(() => setHasPassed(true))
+      .then(({ arrived }) => setPassed(arrived))
       .catch((error) => own.signal.aborted || report(error, tell))
       .finally(() => setWithdrawal((present) => (present === own ? null : present)))
   }
@@ -46,7 +49,8 @@ export function ReadyCheck({ tell }: { tell: Tell }): ReactNode {
     else arrive()
   }
 
-  const outcome = hasPassed ? '✓ All are ready' : ''
+  const names = passed.map((user) => people.get(user)?.name ?? 'Another person').sort()
+  const outcome = names.length > 0 ? `✓ Ready: ${names.join(', ')}` : ''
   return (
     <div className="row ready">
       <output>{ready.length > 0 ? `${ready.length} of ${parties.length} ready` : outcome}</output>

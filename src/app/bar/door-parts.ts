@@ -1,7 +1,7 @@
 /** What the bar shows of a room's door: the menu's two entries, and why a link no longer works. */
 import type { OnWait } from '../link/copy-room.js'
 import type { Door, Verdict } from '../link/door.js'
-import type { Words } from '../words.js'
+import { refusalText, type Words } from '../words.js'
 import { button, element, fill, live, setText } from './dom.js'
 import { notice, type Question } from './notice.js'
 
@@ -16,7 +16,7 @@ export function doorEntries(words: Words, door: Door): HTMLElement {
       question.scrollIntoView?.({ block: 'nearest' })
     })
   const explain = (error: Error): string =>
-    Reflect.get(error, 'reason') === 'unreachable' ? words.noServer : words.error(error)
+    refusalText(words, error) ?? (Reflect.get(error, 'reason') === 'unreachable' ? words.noServer : words.error(error))
   door.isOffered().then(
     (isOffered) =>
       isOffered &&
@@ -44,7 +44,8 @@ export function shutQuestion(words: Words, verdict: Verdict, { form, copy, newRo
   const sentences = isReplaced ? [words.replaced, words.askForLink] : [words.roomDeleted]
   const kept = copy ? [isReplaced ? words.workWaits : words.copyStays] : []
   const wait = live('p', 'status', 'warning')
-  const onwait: OnWait = (why) => setText(wait, why ? words.copyWaits(words[why]) : '')
+  const onwait: OnWait = (why, error) =>
+    setText(wait, why ? words.copyWaits(refusalText(words, error) ?? words[why]) : '')
   let copying: Promise<unknown> | undefined
   /** She may put the question aside during the wait, and press again. */
   const copyOnce = (): unknown =>

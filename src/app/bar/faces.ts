@@ -31,16 +31,17 @@ export function facesOf(people: People, self: string): HTMLElement[] {
   return here.length > facesMax ? [...faces, element('span', 'face more', `+${here.length - facesMax}`)] : faces
 }
 
-/** `ask` is called for "Remove" beside an absent person. */
+/** `ask` is called for "Remove" beside an absent person. Without it, such people are left out. */
 export function peopleRows(
   words: Words,
   people: People,
   self: string,
-  ask: (user: string, name: string) => void,
+  ask: ((user: string, name: string) => void) | undefined,
 ): HTMLElement[] {
-  return sorted(people, self).map(([user, { name, isHere }]) => {
+  return sorted(people, self).flatMap(([user, { name, isHere }]) => {
+    if (!isHere && !ask) return []
     const label = element('p', '', ...withName(user === self ? words.you(name) : name, name))
-    const removing = button(words.remove, () => ask(user, name))
+    const removing = button(words.remove, () => ask?.(user, name))
     removing.setAttribute('aria-description', name)
     const ofAbsent = isHere ? [] : [element('p', 'quiet', words.away), removing]
     return element('li', 'line person', faceOf(user, name), label, ...ofAbsent)

@@ -1,11 +1,15 @@
 /** What the bar has to know of the app's layout. These functions only measure. */
 
+/** The banner of `comity/records`, whose buttons are in a shadow root. */
+const banner = '[data-comity-banner]'
 /** What a person presses. A text area is left out, since an editor may fill the window. */
-const controls = 'a[href],button,input,select,summary,[role=button],[role=tab],[role=link],[role=menuitem]'
+const controls = `a[href],button,input,select,summary,[role=button],[role=tab],[role=link],[role=menuitem],${banner}`
 /** The distance between the points at which an area is probed, px: less than the smallest button. */
 const grid = 20
 /** How much taller than the window a shell may be, px. An inline canvas has a gap below its baseline. */
 const slack = 8
+
+export type Edge = 'top' | 'bottom'
 
 /** True if a row at the top of the body would stand beside the app, or push a part of it out of the window. */
 export function leavesNoRoom(host: Element, rowHeight: number, fullHeight: number): boolean {
@@ -62,6 +66,14 @@ export function isCovered(host: Element): boolean {
   return places.some((x) => (document.elementFromPoint(x, top + height / 2) ?? host) !== host)
 }
 
+/** True while a record's banner is in the window. It tells where the person's work is, and may have a question. */
+export function showsBanner(): boolean {
+  return [...document.querySelectorAll(banner)].some((element) => {
+    const { top, bottom, height } = element.getBoundingClientRect()
+    return height > 0 && bottom > 0 && top < innerHeight
+  })
+}
+
 /** True while the app shows a modal dialog or a fullscreen element, and the bar is not in that. */
 export function isInert(host: Element): boolean {
   // Safari 15.4 has dialogs without this selector.
@@ -80,21 +92,29 @@ export function isInert(host: Element): boolean {
   return found.some((element) => element && !element.contains(host))
 }
 
-/** True if that area has a control of the app which a person cannot scroll out of it. */
-export function hasControl(host: Element, left: number, top: number, width: number, height: number): boolean {
+/** True if that area has a control of the app which a person cannot scroll out of it, away from that edge of the window. */
+export function hasControl(
+  host: Element,
+  edge: Edge,
+  left: number,
+  top: number,
+  width: number,
+  height: number,
+): boolean {
   for (let x = left; x < left + width + grid; x += grid)
     for (let y = top; y < top + height + grid; y += grid) {
       const found = document.elementsFromPoint(Math.min(x, left + width), Math.min(y, top + height))
       const control = found.find((element) => element !== host)?.closest(controls)
-      if (control && !scrollsOn(control, height)) return true
+      if (control && !scrollsOn(control, edge, height)) return true
     }
   return false
 }
 
-function scrollsOn(element: Element | null, by: number): boolean {
+function scrollsOn(element: Element | null, edge: Edge, by: number): boolean {
   if (!element) return false
   const { position, overflowY } = getComputedStyle(element)
   const scrolls = /auto|scroll/.test(overflowY) || (element === document.scrollingElement && overflowY === 'visible')
-  if (scrolls && element.scrollHeight - element.scrollTop - element.clientHeight > by) return true
-  return !/fixed|sticky/.test(position) && scrollsOn(element.parentElement, by)
+  const { scrollTop, scrollHeight, clientHeight } = element
+  if (scrolls && (edge === 'top' ? scrollTop > 0 : scrollHeight - scrollTop - clientHeight > by)) return true
+  return !/fixed|sticky/.test(position) && scrollsOn(element.parentElement, edge, by)
 }

@@ -2,6 +2,7 @@
 
 import type { AnyRoom } from '../any-room.js'
 import { removePerson } from '../endings.js'
+import { openedOf } from '../facts.js'
 import { observePeople } from '../people/people.js'
 import type { Words } from '../words.js'
 import { element, fill } from './dom.js'
@@ -17,7 +18,9 @@ export function peopleList(words: Words, room: AnyRoom, closed: AbortSignal): HT
     fill(question, notice(words, { text: words.removePerson(name), choices }))
     question.scrollIntoView?.({ block: 'nearest' })
   }
-  const draw = (): void => fill(list, ...peopleRows(words, people.current, room.user, ask))
+  // The accounts of an app with logins are not the bar's to remove.
+  const hasAbsent = !openedOf(room)?.login
+  const draw = (): void => fill(list, ...peopleRows(words, people.current, room.user, hasAbsent ? ask : undefined))
   people.subscribe(draw, { signal: closed })
   draw()
   // A long list scrolls, which a keyboard can do only with the focus.

@@ -1,7 +1,7 @@
 /** Decides whether the bar is a row or a floating pill, and in which colours. It looks again whenever the app changes. */
 import { element, raise } from './dom.js'
 import { colorsOf } from './page-colors.js'
-import { hasControl, hasHeader, isCovered, isInert, leavesNoRoom } from './page-layout.js'
+import { type Edge, hasControl, hasHeader, isCovered, isInert, leavesNoRoom, showsBanner } from './page-layout.js'
 
 /** The least time between two looks, ms. Each makes the browser lay the page out, and a busy app changes in each frame. */
 const lookEvery = 200
@@ -87,7 +87,7 @@ export class Placement {
       this.isInUse || document.querySelector('dialog[open]') || root.querySelector('dialog')
         ? wasPill
         : this.#mode === 'auto' && isCovered(host)
-    const isPill = hasNoPlace || (isAway ? this.isUrgent || this.isInUse : isUnder())
+    const isPill = hasNoPlace || (isAway ? (this.isUrgent && !showsBanner()) || this.isInUse : isUnder())
     if (!wasPill) this.#rowHeight = row.offsetHeight
     // A cover or a scroll may end at any time, and must not move the app.
     host.style.height = isPill && !hasNoPlace ? `${this.#rowHeight}px` : ''
@@ -101,6 +101,8 @@ export class Placement {
     root.classList.toggle('inked', !isReadable)
     // A phone's keyboard covers the bottom, and she is typing when her work is only on the device.
     const edge = isAway ? 'top' : 'bottom'
+    // The reason for its last corner may have gone since.
+    if (!wasPill) this.#corner = undefined
     row.style.cssText = isPill ? this.#cornerAt(edge) : ''
     this.#anchor(isPill && edge === 'bottom')
     if (!host.showPopover) this.#coverWindow()
@@ -122,7 +124,7 @@ export class Placement {
   }
 
   /** The style of the first corner that hides no control of the app. The pill stays in its corner while that is free. */
-  #cornerAt(edge: 'top' | 'bottom'): string {
+  #cornerAt(edge: Edge): string {
     const { host, row } = this.#parts
     const { clientWidth, clientHeight } = document.documentElement
     const { offsetWidth: width, offsetHeight: height } = row
@@ -132,7 +134,7 @@ export class Placement {
     const isFree = ([side, lift]: Corner): boolean => {
       const left = side === 'left' ? margin : clientWidth - margin - width
       const top = edge === 'top' ? margin + lift : Math.min(clientHeight, innerHeight) - margin - lift - height
-      return !hasControl(host, left, top, width, height)
+      return !hasControl(host, edge, left, top, width, height)
     }
     const present = this.#corner ?? (corners[0] as Corner)
     this.#corner = (!this.isInUse && [present, ...corners].find(isFree)) || present

@@ -49,7 +49,7 @@ export async function roomOfAddress(name: string): Promise<KnownRoom> {
 export async function roomOfInvite(name: string, invite: string): Promise<KnownRoom> {
   const parsed = parseInvite(invite)
   if (parsed && isBarred(parsed.secret))
-    throw new RoomAuthError("this room was removed, so the tab's history does not open it: use its link", 'secret')
+    throw new RoomAuthError('this room was removed, so Back does not open it: use its link', 'secret')
   if (parsed && !parsed.isCut && (await isSecretOf(name, parsed.secret))) return listInvite(name, parsed)
   throw new RoomAuthError('the invite is incomplete, or belongs to another app', 'secret')
 }

@@ -9,8 +9,8 @@ import { keepText } from '../storage.js'
 import { observeSummary } from '../summary.js'
 import { type KnownRoom, remember } from './known-rooms.js'
 
-/** Gets why the copy waits, or null. */
-export type OnWait = (why: 'offline' | 'noServer' | null) => void
+/** Gets why the copy waits, or null. `error` may name a refusal of the server. */
+export type OnWait = (why: 'offline' | 'noServer' | null, error?: Error) => void
 
 interface Copying {
   /** The handle that has ended. It may have documents that are only in memory. */
@@ -28,9 +28,10 @@ export async function copyRoom(
 ): Promise<string> {
   async function join(more?: JoinOptions<never>): Promise<AnyRoom> {
     const room = await page.join<unknown, unknown>(name, { ...options, ...quietly, ...more })
-    observeSummary(room).subscribe(({ cause }) => {
+    observeSummary(room).subscribe(({ cause, error }) => {
       if (!cause || cause === 'connecting') onwait(null)
       else if (globalThis.navigator?.onLine === false) onwait('offline')
+      else if (cause === 'turnedAway') onwait('noServer', error)
       else onwait(cause === 'noServer' || cause === 'actionWaits' ? 'noServer' : null)
     })
     return room

@@ -57,6 +57,8 @@ export class Door {
   /** The requests run one at a time, so that none judges a pass that another is about to change. */
   readonly #inTurn: InTurn = createTurns()
   #hasPasses: boolean | undefined
+  /** The last request has failed. */
+  #lacksServer = false
   /** The pass that this page has made, until its bar has shown that link. Another tab may take the list's `made` first. */
   #made: string | undefined
   #nextCheck: ReturnType<typeof setTimeout> | undefined
@@ -106,7 +108,10 @@ export class Door {
 
   /** True for a refusal that ends with another pass or with a verdict, so a person need not read it. */
   explains(error: Error): boolean {
-    return error instanceof MailboxError && error.refusal === 'unauthorized' && this.#hasPasses !== false
+    if (!(error instanceof MailboxError) || this.#hasPasses === false) return false
+    // The server ends each socket with the old pass, which looks like an outage to the mailbox.
+    const isSentAway = this.#room !== undefined && peerOf(this.#room).waiting.isDenied && !this.#lacksServer
+    return error.refusal === 'unauthorized' || (error.reason === 'unreachable' && isSentAway)
   }
 
   /** Resolves when the page has a new pass. That is on the disk before the server hears of it, since the answer may be lost. */
@@ -169,7 +174,11 @@ export class Door {
 
   async #ask(token: string, next?: string | null): Promise<PassState> {
     const change = next !== undefined && { next, proof: await proofOf(this.#name, this.#known.secret) }
-    const state = await askForPass({ ...this.#place, token, ...change })
+    const state = await askForPass({ ...this.#place, token, ...change }).catch((error: unknown) => {
+      this.#lacksServer = true
+      throw error
+    })
+    this.#lacksServer = false
     this.#hasPasses = state !== 'unsupported'
     return state
   }

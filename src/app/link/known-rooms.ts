@@ -6,7 +6,7 @@
 import { cleanSecret, newKey, tabKeyOf } from '../../client/app-texts.js'
 import { RoomAuthError } from '../../client/errors.js'
 import { createSecret, roomAddress } from '../../client/secret.js'
-import { perPage } from '../page.js'
+import { perPage } from '../per-page.js'
 import { isStored, keepText, keysIn, readText, writeText } from '../storage.js'
 import type { Verdict } from './door.js'
 import { wholeSecret } from './invite.js'

@@ -4,6 +4,7 @@
  */
 import { StorageError } from '../../client/errors.js'
 import { mailboxName } from '../../shared/life.js'
+import { openPageDatabase } from '../../shared/page-database.js'
 import { roomKeysOf } from '../../shared/secret.js'
 import { mailboxStore } from '../../shared/unsent-marks.js'
 import { passesMax } from './passes.js'
@@ -26,13 +27,9 @@ export function readMadePasses(name: string, secret: string): Promise<readonly s
 async function transact(name: string, secret: string, added?: string): Promise<readonly string[]> {
   const keys = await roomKeysOf(name, secret)
   if (!keys || typeof indexedDB === 'undefined') return []
-  const database = await new Promise<IDBDatabase>((resolve, reject) => {
-    const opening = indexedDB.open(mailboxName(keys.localName))
-    opening.onupgradeneeded = () =>
-      added ? opening.result.createObjectStore(mailboxStore) : opening.transaction?.abort()
-    opening.onsuccess = () => resolve(opening.result)
-    opening.onerror = () => reject(opening.error)
-  })
+  const create = (database: IDBDatabase): unknown => database.createObjectStore(mailboxStore)
+  const database = await openPageDatabase(mailboxName(keys.localName), added ? create : undefined)
+  if (!database) return []
   return new Promise<readonly string[]>((resolve, reject) => {
     const transaction = database.transaction(mailboxStore, added ? 'readwrite' : 'readonly', { durability: 'strict' })
     const store = transaction.objectStore(mailboxStore)

@@ -1,13 +1,16 @@
 /** The rooms of this browser that the page does not show. It opens those with unsent work until the server has that. */
+import { forgetUser } from '../../client/app-texts.js'
 import { peerOf } from '../../client/entry-peer.js'
 import { roomAddress } from '../../client/secret.js'
 import { hasUnsentWork, observeSaving } from '../../mailbox/index.js'
+import { peoplePrefix } from '../../shared/people.js'
 import type { AnyRoom } from '../any-room.js'
 import { Door } from '../link/door.js'
 import { findRoom, type KnownRoom, listRooms, tellOfList } from '../link/known-rooms.js'
 import type { Opening } from '../options.js'
-import { perPage, presentPage, quietly } from '../page.js'
+import { presentPage, quietly } from '../page.js'
 import { readUser } from '../people/person.js'
+import { perPage } from '../per-page.js'
 import type { Removal } from './how-to-remove.js'
 import { forgetAll } from './removal.js'
 
@@ -109,14 +112,35 @@ export class OtherRooms {
   }
 
   /**
-   * Deletes this browser's copy of the room, and the unused rooms that the person has left by "I have a link", since
-   * those have her name. Rejects as `forget` does, and then goes on sending.
+   * Deletes this browser's copy of the room, and the unused rooms that the person has left by "I have a link". The other
+   * unused rooms lose only her name, since she may have sent their links. Rejects as `forget` does, and then goes on sending.
    */
   async remove(secret: string, how: Removal): Promise<void> {
     await this.#remove(secret, how)
-    for (const room of await listRooms(this.#name))
-      if (room.unused === 'declined' && !this.#isShown(room.secret))
-        await this.#remove(room.secret, { acceptDataLoss: true }).catch(console.warn)
+    for (const room of await listRooms(this.#name)) {
+      if (!room.unused || this.#isShown(room.secret)) continue
+      const isDeclined = room.unused === 'declined'
+      await (isDeclined ? this.#remove(room.secret, { acceptDataLoss: true }) : this.#dropName(room)).catch(
+        console.warn,
+      )
+    }
+  }
+
+  /** The next person at this browser is then asked for a name there. Only a browser that has given one has a stored user. */
+  async #dropName(known: KnownRoom): Promise<void> {
+    const address = await roomAddress(this.#name, known.secret)
+    if (readUser(address) === undefined) return
+    await this.#stop(known.secret)
+    const room = await this.#join(known)
+    try {
+      const names = room.variables(peoplePrefix, { until: 'local' })
+      await names.loaded
+      await names.get(room.user).delete()
+    } finally {
+      await room.leave()
+    }
+    forgetUser(address, false)
+    this.check(known.secret).catch(console.warn)
   }
 
   #isShown(secret: string): boolean {

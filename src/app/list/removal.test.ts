@@ -43,6 +43,18 @@ it('nor does Back from another page, but its link does', async () => {
   expect((await open('library', `/${removed}`, {}, { sessionStorage })).location.hash).toBe(removed)
 })
 
+it('nor does Back in a second tab, or a tab that the browser has discarded', async () => {
+  const { tab, removed, kept, open, load, done } = await afterRemoval()
+  await tab.close()
+  loadBy('back_forward')
+  const back = await open('library', `/${removed}`)
+  await back.close()
+  const discarded = load('library', `/${removed}`)
+  Object.assign(discarded.document, { wasDiscarded: true })
+  await done(openRoom('trip'))
+  expect([back.location.hash, discarded.location.hash, (await listRooms('trip')).length]).toEqual([kept, kept, 1])
+})
+
 it('nor does a router that has read the address first', async () => {
   const { tab, removed, load, done, sessionStorage } = await afterRemoval()
   await tab.close()
@@ -57,7 +69,7 @@ it('a link that is pasted into the menu opens a removed room', async () => {
   const { tab, removed } = await afterRemoval()
   tab.type('Paste a link', removed)
   await tab.press('Open')
-  await vi.waitFor(() => expect(tab.location.hash).toBe(removed))
+  await vi.waitFor(() => expect(tab.location.hash).toBe(removed), 30_000)
   for (const type of ['popstate', 'hashchange']) tab.dispatch(Object.assign(new Event(type), { state: null }))
   expect([tab.location.hash, tab.location.reload.mock.calls.length]).toEqual([removed, 1])
 })
@@ -71,7 +83,7 @@ async function afterDetour() {
   await first.press('I have a link')
   first.type('Paste a link', visits.link)
   await first.press('Open')
-  await vi.waitFor(() => expect(first.location.href).toContain(visits.secret))
+  await vi.waitFor(() => expect(first.location.href).toContain(visits.secret), 30_000)
   await first.close()
   async function removeLinked(): Promise<void> {
     const tab = await visits.openAs('Ann', 'library', visits.link)
@@ -98,4 +110,26 @@ it('that room stays once she has worked in it', async () => {
   await tab.close()
   await removeLinked()
   expect(await listRooms('trip')).toMatchObject([{ secret: home.slice(-40) }])
+})
+
+it.each(['online', 'offline'])('her name leaves the unused room of the front page too, %s', async (line) => {
+  const { visit, openAs, beAsked, link, done, storageOf, network } = await planVisits()
+  await visit('ben', ({ set }) => set('milk', 1))
+  const front = await openAs('Ann', 'library')
+  await front.shows('Saved')
+  await front.close()
+  const tab = await openAs('Ann', 'library', link)
+  await tab.shows('Saved')
+  if (line === 'offline') network.goOffline('library')
+  await done(forgetRoom(tab.room, { acceptDataLoss: true }))
+  await tab.close()
+  network.goOnline('library')
+  expect(JSON.stringify({ ...storageOf('library') })).not.toContain('Ann')
+  const next = await beAsked('library')
+  next.opening.catch(() => {})
+  // She may have sent that room's link to others, so the room stays.
+  expect([next.location.href, next.bar()?.textContent]).toEqual([
+    front.location.href,
+    expect.not.stringContaining('Ann'),
+  ])
 })

@@ -8,6 +8,7 @@ import { roomAddress } from '../../client/secret.js'
 import { UnsentWorkError } from '../../client/unsent-work-error.js'
 import { observeSaving } from '../../mailbox/index.js'
 import type { AnyRoom } from '../any-room.js'
+import { deleteDrafts, hasDrafts, prefixOfRoom } from '../drafts.js'
 import { guardHistory, noteRemoved } from '../link/history.js'
 import { findRoom, tellOfList } from '../link/known-rooms.js'
 import type { Opening } from '../options.js'
@@ -23,9 +24,11 @@ export async function forgetAll(
   opening: Opening | undefined,
 ): Promise<void> {
   const { worker, user } = opening?.join ?? {}
+  const address = await roomAddress(name, secret)
+  refuseDrafts(address, how)
   await forget(name, { secret, ...how, ...(worker && { worker }) })
   // `forget` can only infer whether the app asks for names.
-  forgetUser(await roomAddress(name, secret), Boolean(opening?.askName) && user === undefined)
+  forgetUser(address, Boolean(opening?.askName) && user === undefined)
 }
 
 /** From now on `forget` also reaches the texts that only this page holds, its lists of rooms and the tab's history. */
@@ -37,8 +40,14 @@ export function followForget(): void {
 function afterForget(secret: string, address: string): void {
   if (findRoom(secret)) leaveLink(secret)
   for (const part of [secret, address, lastNameKey]) dropHeld(part)
+  deleteDrafts(prefixOfRoom(address))
   noteRemoved(secret)
   tellOfList()
+}
+
+function refuseDrafts(address: string, how: Removal): void {
+  if ('ifSaved' in how && hasDrafts(prefixOfRoom(address)))
+    throw new UnsentWorkError('save or discard the unsaved changes')
 }
 
 /** The browser's other tabs that have the room. The log of a closed tab may run in this page's worker, over a link in memory. */
@@ -52,6 +61,7 @@ export function otherTabsOf(room: AnyRoom): AnyRoom['members']['current'] {
 
 /** Rejects as `forget` would, while the room is still open. Work that is being saved gets its time. */
 export async function checkRemovable(room: AnyRoom, how: Removal): Promise<void> {
+  refuseDrafts(peerOf(room).joining.keys?.address ?? room.name, how)
   if (room.error || room.status === 'left') return
   if (otherTabsOf(room).length > 0) throw new ComityError('conflict', 'another tab has this room open: close it first')
   if ('acceptDataLoss' in how) return

@@ -1,10 +1,13 @@
 /** The people of a room. Each name is a variable, so a person can give or change it offline. */
+import type { FirstCopy } from '../../client/early/copy.js'
+import { findPeer } from '../../client/entry-peer.js'
 import { type Loadable, LoadableValue } from '../../client/observable.js'
 import type { Room } from '../../client/room.js'
 import { statusListenersOf } from '../../client/status-listeners.js'
 import type { VariableMap } from '../../client/variables/map.js'
 import { peoplePrefix } from '../../shared/people.js'
 import { userMax } from '../../shared/user.js'
+import { decodeValue } from '../../shared/value.js'
 import type { AnyRoom } from '../any-room.js'
 import { openedOf } from '../facts.js'
 import { english } from '../words.js'
@@ -52,16 +55,21 @@ function follow(room: AnyRoom): Loadable<People> {
   const names = namesOf(room)
   const value = new LoadableValue(peopleOf(new Map(), new Map()))
   let shown = ''
+  /** On a first visit, the names in the box's copy (R4). */
+  let copied: (readonly [user: string, name: unknown])[] | undefined
 
   function update(): void {
-    if (!names.isLoaded) return
+    if (!names.isLoaded && !copied) return
+    const given = names.isLoaded ? names.current : new Map([...(copied ?? []), ...names.current])
     const members = room.members.current.filter(({ keeper }) => !keeper)
     const users = new Map(members.flatMap(({ peerId, user }) => (user ? [[peerId, user] as const] : [])))
     users.set(room.peerId, room.user)
-    const here = new Set([room.user, ...members.flatMap(({ connected, user }) => (connected && user) || [])])
+    // A room that has failed keeps its last list of members.
+    const linked = room.error ? [] : members
+    const here = new Set([room.user, ...linked.flatMap(({ connected, user }) => (connected && user) || [])])
     const [people, taken] = [new Map<string, Person>(), new Set<string>()]
-    for (const user of [...new Set([...names.current.keys(), ...here])].sort()) {
-      const name = names.current.get(user)
+    for (const user of [...new Set([...given.keys(), ...here])].sort()) {
+      const name = given.get(user)
       const isHere = here.has(user)
       if (typeof name === 'string' && name && user && user.length <= userMax)
         people.set(user, { name: hasUniqueNames ? numbered(name, taken) : name.slice(0, nameMax), isHere })
@@ -77,7 +85,17 @@ function follow(room: AnyRoom): Loadable<People> {
   names.subscribe(update)
   room.members.subscribe(update)
   names.loaded.catch((error: unknown) => value.end(error))
-  statusListenersOf(room).add(() => room.status === 'left' && value.end())
+  statusListenersOf(room).add(() => (room.status === 'left' ? value.end() : room.error && update()))
+  const peer = findPeer(room)
+  function showCopy({ variables }: FirstCopy): void {
+    const people = variables.filter(({ name }) => name.startsWith(peoplePrefix))
+    copied = people.map(({ name, value }) => [name.slice(peoplePrefix.length), decodeValue(value)])
+    // Her own name comes before the room's.
+    const stop = peer?.variables.watch(`*${peoplePrefix}`, () => (names.isLoaded ? stop?.() : update()))
+    update()
+  }
+  // The room has the names soon, also if a member has written one that this page cannot read.
+  peer?.shown?.then(showCopy).catch(() => {})
   update()
   return value
 }

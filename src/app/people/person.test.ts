@@ -71,7 +71,10 @@ it('an invited browser that is offline says so, and asks only when it has the na
   openRoom('trip', { askName: true, onWaiting }).catch(() => {})
   await until(() => onWaiting.mock.calls.length > 0)
   await network.advance(30_000)
-  expect([safari.status(), safari.texts('.notice')]).toEqual(['You are offline', []])
+  expect([safari.status(), safari.texts('.notice')]).toEqual([
+    'This room is not on this device yet · You are offline',
+    [],
+  ])
   network.goOnline('safari')
   await until(() => safari.texts('.notice').length > 0)
   expect(safari.texts('.notice button')).toEqual(['Join', 'I am Ann'])
@@ -86,7 +89,7 @@ it('an answer that comes before the names waits for them, and is checked against
   safari.type('Your name', 'ann')
   await safari.press('Join')
   expect(safari.texts('.notice button, [role=alert]')).toEqual(['Join', 'Opening…'])
-  await safari.shows('The server does not answer, or this network blocks it')
+  await safari.shows('This room is not on this device yet · The server does not answer, or this network blocks it')
   network.goOnline('safari')
   await until(() => safari.texts('[role=alert]').join().includes('press “I am Ann”'))
 })

@@ -4,20 +4,20 @@ import type { AnyRoom } from '../any-room.js'
 import { element, live } from '../bar/dom.js'
 import { asError } from '../bar/notice.js'
 import type { Words } from '../words.js'
-import type { AllVersionWords } from './words.js'
+import type { VersionWords } from './words.js'
 
 export interface Context {
   /** The real room. */
   readonly room: AnyRoom
   readonly versions: Versions
-  readonly words: AllVersionWords
+  readonly words: VersionWords
   readonly barWords: Words
 }
 
 /** The sentence for an error of `versions`. */
 export function explain({ words, barWords }: Context, error: unknown): string {
-  const { reason, code } = Object(error)
-  if (reason === 'unreachable') return words.unreachable
+  const { reason, code, refusal } = Object(error)
+  if (reason === 'unreachable') return refusal ? barWords.turnedAway(refusal) : words.unreachable
   return code === 'conflict' ? words.gone : barWords.error(asError(error))
 }
 

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest'
 import type { Room } from '../../client/room.js'
-import type { VersionWords } from '../index.js'
 import { planVisits } from '../test-window.js'
 import { options, planVersions } from './test-versions.js'
 import { checkWords, english } from './words.js'
@@ -94,26 +93,6 @@ it('undoes a restore that was cut off and tried again', async () => {
   expect(await dayOf(ann.room)).toBe('Friday')
 })
 
-it('takes a whole translation for 0.14.0, and has the later words in English', () => {
-  const german: VersionWords = {
-    title: 'Frühere Fassungen',
-    hint: 'Der Raum sichert alle paar Minuten eine Fassung.',
-    loading: 'Lädt…',
-    none: 'Es gibt noch keine.',
-    time: (time) => time.toLocaleString('de'),
-    savedBy: (name) => `Gesichert von ${name}`,
-    beforeLoss: 'Vor einer großen Löschung',
-    beforeRestore: 'Vor einer Wiederherstellung',
-    restore: 'Wiederherstellen',
-    question: 'Zurück zu dieser Fassung?',
-    confirm: 'Für alle wiederherstellen',
-    restoring: 'Läuft…',
-    restored: (time) => `Der Raum hat den Stand von ${time}.`,
-    undo: 'Rückgängig',
-    undone: 'Zurückgenommen.',
-    unreachable: 'Der Server antwortet nicht.',
-    gone: 'Diese Fassung gibt es nicht mehr.',
-    retry: 'Noch einmal',
-  }
-  expect(checkWords(german)).toMatchObject({ ...german, look: english.look, stays: english.stays })
+it('has the words that a translation lacks in English', () => {
+  expect(checkWords({ title: 'Frühere Fassungen' })).toEqual({ ...english, title: 'Frühere Fassungen' })
 })

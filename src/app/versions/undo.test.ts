@@ -7,8 +7,8 @@ import { options, planVersions } from './test-versions.js'
 
 const question = 'Undo the restore? That also takes back all that people have changed since then.'
 const kept = 'Those changes are kept in the version “Before a restore”.'
-const newsOf = (subject: string) => [
-  `${subject} taken the room back to an earlier version.`,
+const newsOf = (subject: string, deed = 'taken the room back to an earlier version') => [
+  `${subject} ${deed}.`,
   'The replaced work is kept under “Earlier versions” in the menu.',
 ]
 
@@ -59,13 +59,24 @@ it.each(['text', 'key'])("asks before it erases a colleague's %s, and his bar te
   expect([hasLine(), await day()]).toEqual([true, 'Monday'])
   await ann.press('Undo')
   await choose(ann, 'Undo for everyone')
-  await says(ben, '.notices', newsOf('Ann has'))
+  await says(ben, '.notices', newsOf('Ann has', 'undone the last restore'))
   await until(() => !hasLine())
   expect(await day()).toBe('Friday')
 
   await ben.press('Undo')
   await choose(ben, 'Undo for everyone')
   await until(hasLine)
+  await says(ann, '.notices', newsOf('Ben has'))
+})
+
+it("her panel no longer says that the room is back once a colleague's Undo has ended that", async () => {
+  const { ann, enterBen, restore, says, choose } = await planUndos()
+  const ben = await enterBen()
+  await restore()
+  await choose(ben, 'Undo')
+  await choose(ben, 'Undo for everyone')
+  await says(ann, '.notices', newsOf('Ben has', 'undone the last restore'))
+  expect(ann.texts('.panel').join()).not.toContain('The room is back')
 })
 
 it('tells a colleague who was offline when he is back, until he restores another version', async () => {

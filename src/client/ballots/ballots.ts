@@ -17,7 +17,7 @@ export interface ProposeOptions {
    * every voter has to accept, and the first other vote rejects: a two-phase commit.
    */
   accept?: number
-  /** The smallest number of voters, from 1 to 256. Default: 1. */
+  /** The smallest number of voters, from 1 to 256. Default: 2 if the ballot counts users, else 1. */
   parties?: number
   /**
    * `users`: each `room.user` is one voter, and the first vote of any of its pages counts. `peers`: each
@@ -28,7 +28,7 @@ export interface ProposeOptions {
   timeout?: number
   /** The value is written only if this lock or other hold still exists then. */
   fence?: Fence
-  /** Withdraws the ballot if it is still open. If it is not, the key may have been set. */
+  /** Withdraws the ballot if it is still open when the room hears of that. If it is not, the key may have been set. */
   signal?: AbortSignal
   /** What the call does while the room has no quorum. Default: the option given to `join`. */
   whenNoQuorum?: 'wait' | 'reject'
@@ -45,21 +45,22 @@ export interface Responder extends AsyncDisposable {
  * Lets peers agree on the value of a key. Its voters are the peers that respond to the key when the
  * ballot opens. A room can have 128 open ballots, and 256 responders.
  *
- * - A voter whose page dies stays a voter, and is `silent`. Without a `timeout` the ballot may then stay open until
- *   its proposer withdraws it.
+ * - A ballot does not wait for a voter that has called `leave()`, or whose last page has been out of the room for
+ *   `timing.lease`. A page that falls silent is out of the room after a first lease. Such a voter is `silent`, and
+ *   still counts among the voters. It can vote if it returns while the ballot is open.
  * - New ballots do not count a page that reloads, or that has been silent for its lease, until it is back.
- * - If the proposer closes or is silent for its lease, the voters get `undecided` with the reason `withdrawn`.
+ * - A ballot goes on if its proposer's page closes, reloads or falls silent, unless it has a `fence`. The proposer's
+ *   `leave()` withdraws it.
  */
 export interface Ballots {
   /**
    * Asks the voters, and sets the key if they accept. Resolves with the verdict, as soon as no
-   * missing vote can change it.
+   * awaited vote can change it.
    *
    * Rejects with the code `conflict` if there are fewer voters than `parties`, with
-   * `StaleFenceError`, `LimitExceededError`, `IncompatiblePeerError` while an older member of the
-   * room does not know ballots or an option, `NoQuorumError`, `RoomLeftError`, the reason of the signal, and with
-   * `OutcomeUnknownError` if this peer may have missed the verdict. If the end of its session has
-   * certainly withdrawn the ballot, the peer proposes again.
+   * `StaleFenceError`, `LimitExceededError`, `NoQuorumError`, `RoomLeftError`, the reason of the signal, and with
+   * `OutcomeUnknownError` if this peer has missed the verdict, or cannot tell whether the ballot has opened. Otherwise
+   * the call outlives an outage.
    */
   propose(key: string, value: Value, options?: ProposeOptions): Promise<Verdict>
   /** The same for values of your own types, interfaces included. */
@@ -67,7 +68,7 @@ export interface Ballots {
   /**
    * This page votes on the keys that begin with `prefix`, until it releases the responder or leaves
    * the room. Resolves when new ballots count it as a voter, which needs a quorum. Rejects with
-   * `LimitExceededError`, `IncompatiblePeerError`, `NoQuorumError` and `RoomLeftError`.
+   * `LimitExceededError`, `NoQuorumError` and `RoomLeftError`.
    *
    * `evaluate` is called once for each ballot, and again after a reload of the page; the first vote
    * counts. If several responders of a page fit a key, the one with the longest prefix is called. A
@@ -91,7 +92,8 @@ export class RoomBallots implements Ballots {
 
   async propose(key: string, value: unknown, options?: ProposeOptions): Promise<Verdict> {
     const given = optionsOf(options, 'ballots.propose()', `accept, parties, count, timeout, fence, ${waitOptions}`)
-    const { parties = 1, timeout = this.#scope.timeoutOf('ballot') } = given
+    const counted = checkCount(given['count'], this.#scope.connection.countsUsers)
+    const { parties = counted.count ? 2 : 1, timeout = this.#scope.timeoutOf('ballot') } = given
     const command = {
       type: 'ballot.propose',
       key: checkKey(key),
@@ -99,7 +101,7 @@ export class RoomBallots implements Ballots {
       accept: checkAccept(given['accept']),
       parties: checkInteger(parties, 'options.parties', 1, respondersMax),
       timeout: checkEnd(timeout, ballotTimeMax),
-      ...checkCount(given['count'], this.#scope.connection.countsUsers),
+      ...counted,
       fence: checkFence(given['fence'], 'options.fence'),
     } as const
     return verdictOf(await answerOf(this.#scope, { command, bounds: this.#scope.boundsOf(given) }), this.#identity)

@@ -62,13 +62,17 @@ export class PageVotes {
   }
 
   #responderTo(key: string): Responding | undefined {
-    const fitting = [...this.#responders].filter(({ prefix }) => key.startsWith(prefix))
+    const fitting = [...this.#responders].filter(({ prefix, scope }) => key.startsWith(prefix) && !scope.isLeft)
     return fitting.sort((a, b) => b.prefix.length - a.prefix.length)[0]
   }
 
   async #ask({ scope, evaluate }: Responding, ballot: number, key: string): Promise<void> {
+    let hasVoted = false
     const ended = new Promise<void>((resolve) => {
-      const stop = scope.whenLeft(resolve)
+      const stop = scope.whenLeft(() => {
+        resolve()
+        if (!hasVoted) this.#leave(scope, ballot, key)
+      })
       this.#asked.set(ballot, () => {
         stop()
         resolve()
@@ -90,15 +94,25 @@ export class PageVotes {
         return verdict
       },
     })
+    if (scope.isLeft) return
     while (this.#asked.has(ballot)) {
       try {
         await answerOf(scope, { command: { type: 'ballot.vote', ballot, ...vote }, bounds: {} })
+        hasVoted = true
         return
       } catch (error) {
         // The first vote of a peer counts, so it can be sent again.
         if (!(error instanceof OutcomeUnknownError)) throw error
       }
     }
+  }
+
+  /** The handle that was asked has left. Another handle of this page is asked, or the ballot stops waiting for it (S25). */
+  #leave(scope: Scope, ballot: number, key: string): void {
+    this.#asked.delete(ballot)
+    if (this.#responderTo(key)) this.#hear(this.#open)
+    // If this is refused or lost, the end of the session has the same effect after a lease.
+    else scope.lasting.write({ type: 'ballot.leave', ballot }, 'reject').catch(() => {})
   }
 }
 

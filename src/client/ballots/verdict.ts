@@ -50,7 +50,7 @@ export interface Verdict {
    * - `key-changed`: the key has another revision than when the ballot opened (0 if missing).
    * - `fence-lost`: the lock or other hold given as `fence` has ended.
    * - `store-full`: the store has no room for the value.
-   * - `withdrawn`: the proposer has closed, or has given up waiting.
+   * - `withdrawn`: the proposer has left the room or has given up waiting, or its page has gone with the `fence`.
    */
   readonly reason?: 'key-changed' | 'fence-lost' | 'store-full' | 'withdrawn'
   /** `user` is empty for a voter that has left a room in which no page has named or counted users. */

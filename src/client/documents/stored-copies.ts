@@ -1,6 +1,7 @@
 /** Reads and adds to the databases in which `y-indexeddb` keeps the documents of a room, without loading that library. */
 import { checkDataLoss } from '../../shared/data-loss.js'
 import { yjsPrefix } from '../../shared/life.js'
+import { openPageDatabase } from '../../shared/page-database.js'
 import { storageFaultOf } from '../../shared/storage-fault.js'
 import { StorageError } from '../errors.js'
 import { requireDatabaseList } from '../platform.js'
@@ -31,15 +32,10 @@ export function storedCopies(room: string): DocumentCopies {
 
 /** Resolves with the result of `use` when its transaction is complete. */
 async function transact<T>(name: string, mode: IDBTransactionMode, use: (updates: IDBObjectStore) => T): Promise<T> {
-  const database = await new Promise<IDBDatabase>((resolve, reject) => {
-    const opening = indexedDB.open(name)
-    opening.onupgradeneeded = (event) => {
-      checkDataLoss(event, noteCreated)
-      opening.result.createObjectStore('updates', { autoIncrement: true })
-      opening.result.createObjectStore('custom')
-    }
-    opening.onsuccess = () => resolve(opening.result)
-    opening.onerror = () => reject(opening.error)
+  const database = await openPageDatabase(name, (created, event) => {
+    checkDataLoss(event, noteCreated)
+    created.createObjectStore('updates', { autoIncrement: true })
+    created.createObjectStore('custom')
   })
   return new Promise<T>((resolve, reject) => {
     const transaction = database.transaction('updates', mode)

@@ -3,6 +3,7 @@
 import type { Recall } from '../../machine/outcome.js'
 import { ComityError, type LockLossReason, LockLostError, LockRevokedError, LockTimeoutError } from '../errors.js'
 import { guard } from '../guard.js'
+import type { HandOver } from '../holds/handover.js'
 import { Hold, type HoldEvents, type HoldSource, type HoldState, type HoldTerms } from '../holds/hold.js'
 import type { LockCount } from '../holds/metrics.js'
 import type { Loss, Request } from '../holds/request.js'
@@ -93,7 +94,10 @@ export interface Lock extends HoldEvents, AsyncDisposable {
   downgrade(): Promise<void>
   /**
    * Gives the lock back, after the store's writes that this page has called meanwhile, also those that it has not
-   * awaited. Resolves when the room has agreed. Does nothing if the lock was already released or lost.
+   * awaited. If the page has set a variable or edited a Yjs document meanwhile, the other pages get that first. That
+   * takes a round trip or two, up to 10 s if one of them has just fallen silent, and at most a minute.
+   *
+   * Resolves when the room has agreed. After a loss it only lets the page write the key of the lock's name again.
    */
   release(): Promise<void>
 }
@@ -108,6 +112,7 @@ export interface LockTerms extends HoldTerms {
 export interface LockSource extends HoldSource {
   /** Called once, before anything is sent: with null for a release, with the error for a loss. */
   ended(loss: LockLostError | null): void
+  readonly handOver: HandOver
 }
 
 export class HeldLock extends Hold<LockLostError> implements Lock {
@@ -122,6 +127,8 @@ export class HeldLock extends Hold<LockLostError> implements Lock {
    */
   #graceEndsAt: number | null = null
   #upgrade: Request<'lock.upgrade'> | null = null
+  /** Set while a downgrade waits for the holder's variables and Yjs edits (S21). */
+  #handingOver: Promise<void> | undefined
 
   constructor(source: LockSource, terms: LockTerms) {
     super(source, terms)
@@ -150,6 +157,11 @@ export class HeldLock extends Hold<LockLostError> implements Lock {
     return this.#revoking.signal
   }
 
+  override release(): Promise<void> {
+    this.scope.connection.keyFences.delete(this)
+    return super.release()
+  }
+
   assertHeld(): void {
     if (this.state === 'held') return
     this.#assertNotEnded()
@@ -171,6 +183,7 @@ export class HeldLock extends Hold<LockLostError> implements Lock {
 
   async upgrade(options?: WaitOptions): Promise<void> {
     const bounds = checkWait(options)
+    if (this.#handingOver) await this.#handingOver
     this.#assertNotEnded()
     bounds.signal?.throwIfAborted()
     if (this.#upgrade)
@@ -218,6 +231,9 @@ export class HeldLock extends Hold<LockLostError> implements Lock {
     // Shared from the call on: the room may grant other requests before its answer arrives.
     this.#mode = 'shared'
     try {
+      this.#handingOver = this.#source.handOver()
+      if (this.#handingOver) await this.#handingOver
+      this.#handingOver = undefined
       await this.#askForShared()
     } catch (error) {
       this.#mode = before

@@ -184,7 +184,10 @@ export class RoomLocks implements LockManager {
     refuseConflicts(given)
     return new Promise((resolve, reject) => {
       this.#ask([lockName], given, {
-        granted: (locks) => resolve(locks?.[0] ?? null),
+        granted: (locks) => {
+          this.#fenceKeys(locks, false)
+          resolve(locks?.[0] ?? null)
+        },
         failed: reject,
         lost: () => {},
       })
@@ -231,7 +234,9 @@ export class RoomLocks implements LockManager {
     return new Promise<T>((resolve, reject) => {
       const request = this.#ask(names, options, {
         granted: (locks) => {
+          this.#fenceKeys(locks, true)
           const finish = (settle: () => void) => {
+            for (const lock of locks ?? []) this.#scope.connection.keyFences.delete(lock)
             // Web Locks resolve when the lock is released here. Other peers see that later, in the
             // order of the log.
             request.release()
@@ -246,6 +251,11 @@ export class RoomLocks implements LockManager {
         lost: (error) => reject(error.reason === 'stolen' ? stolenError() : error),
       })
     })
+  }
+
+  #fenceKeys(locks: readonly HeldLock[] | null, hasCallback: boolean): void {
+    const { kind, connection } = this.#scope
+    if (kind === 'app') for (const lock of locks ?? []) connection.keyFences.add(lock, hasCallback)
   }
 
   #ask(names: readonly string[], options: LockOptions, listener: LocksListener): LockRequest {

@@ -1,3 +1,5 @@
+import { base64Of } from '../../shared/base64.js'
+
 /**
  * The beginning of the ids of all authors in one browser. It shows whether a page of this browser
  * has set a value.
@@ -8,5 +10,5 @@ export function authorMarkOf(browserId: string): string {
 
 /** The rest of an author's id: 8 random bytes as text. */
 export function randomAuthor(): string {
-  return btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(8)))).replace('=', '')
+  return base64Of(crypto.getRandomValues(new Uint8Array(8))).replace('=', '')
 }

@@ -6,6 +6,7 @@
  * and to open pages by a broadcast.
  */
 import type { Batch } from '../../replica/batch.js'
+import { base64Of, bytesOfBase64 } from '../../shared/base64.js'
 import { decodeValue, encodeValue } from '../../shared/value.js'
 import { readSpare, withSpare } from './spare-storage.js'
 
@@ -37,7 +38,7 @@ export class Leftovers {
   leave(id: string, batches: readonly Batch[]): boolean | Promise<boolean> {
     const key = this.#prefix + id
     try {
-      localStorage.setItem(key, textOf(encodeValue(batches)))
+      localStorage.setItem(key, base64Of(encodeValue(batches)))
       // Open pages still get the event, and later ones read the disk anyway.
       if (batches.length === 0) localStorage.removeItem(key)
       return true
@@ -61,7 +62,7 @@ export class Leftovers {
     const look = (key: string, text: string | null) => {
       if (text === null || !key.startsWith(this.#prefix)) return
       try {
-        found({ key, batches: decodeValue(bytesOf(text)) as unknown as Batch[] })
+        found({ key, batches: decodeValue(bytesOfBase64(text)) as unknown as Batch[] })
       } catch {
         // Another program wrote this entry, or the page ended in the middle of writing.
         this.forget([key])
@@ -111,12 +112,4 @@ export class Leftovers {
     this.#spare.set(leftover.key, leftover)
     this.#found?.(leftover)
   }
-}
-
-function textOf(bytes: Uint8Array): string {
-  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
-}
-
-function bytesOf(text: string): Uint8Array {
-  return Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0))
 }

@@ -5,6 +5,7 @@
  */
 import { noteStorageLoss } from '../../bridge/storage-loss.js'
 import { checkDataLoss } from '../../shared/data-loss.js'
+import { openPageDatabase } from '../../shared/page-database.js'
 
 const name = 'comity-leftovers'
 /** Begins the key of a database's mark. Its value is the time of the creation, ms since 1970. */
@@ -19,30 +20,24 @@ let database: IDBDatabase | undefined
 let opening: Promise<void> | undefined
 
 function open(): Promise<void> {
-  opening ??= new Promise((resolve) => {
-    const request = indexedDB.open(name, 1)
-    const close = () => {
-      database?.close()
-      database = undefined
-      opening = undefined
-      resolve()
-    }
-    request.onupgradeneeded = (event) => {
-      // `database` is not set yet, so this drops the marks. They are of databases that have gone with this one.
-      moveOldMarks()
-      checkDataLoss(event, noteStorageLoss)
-      request.result.createObjectStore(name)
-    }
-    request.onerror = close
-    request.onsuccess = () => {
-      database = request.result
-      database.onversionchange = close
-      database.onclose = close
-      moveOldMarks()
-      resolve()
-    }
-  })
+  opening ??= openPageDatabase(name, create, 1).then((opened) => {
+    database = Object.assign(opened, { onversionchange: close, onclose: close })
+    moveOldMarks()
+  }, close)
   return opening
+}
+
+function create(created: IDBDatabase, event: IDBVersionChangeEvent): void {
+  // `database` is not set yet, so this drops the marks. They are of databases that have gone with this one.
+  moveOldMarks()
+  checkDataLoss(event, noteStorageLoss)
+  created.createObjectStore(name)
+}
+
+function close(): void {
+  database?.close()
+  database = undefined
+  opening = undefined
 }
 
 /** Release 0.8.0 keeps its marks in `localStorage`. */
@@ -82,10 +77,7 @@ export function rangeOf(prefix: string): IDBKeyRange {
 
 /** As `withSpare`, once the database is open. Never rejects. */
 export function useSpare(mode: IDBTransactionMode, use: (store: IDBObjectStore) => void): Promise<boolean> {
-  return open().then(
-    () => withSpare(mode, use),
-    () => false,
-  )
+  return open().then(() => withSpare(mode, use))
 }
 
 /** Starts a transaction within this call. Resolves with whether it completed; false if it cannot start. */

@@ -36,7 +36,9 @@ beforeEach(() => {
 function begin(): void {
   const leave = (_id: string, batches: readonly Batch[]) => written.push(...batches) > 0
   const leftovers = { leave, watch: () => () => {}, forget() {} }
-  page.begin({ mark: 'me', post: (notice) => posted.push(notice), leftovers })
+  // The page of an earlier test posts when its variables are collected.
+  const own = posted
+  page.begin({ mark: 'me', post: (notice) => own.push(notice), leftovers })
 }
 
 /** This page has no room, so its variables load from the disk alone. */

@@ -26,8 +26,7 @@ export function addCloudflare(folder: string, manifest: Manifest): Manifest {
         "// With absolute addresses, a route such as /game/7 finds the scripts.\n$1base: '/'",
       )
       // The Worker is this app's server.
-      .replace(/printCommand: .* \}/, 'printCommand: false }')
-      .replace(', loadEnv', ''),
+      .replace(/printCommand: [^,]*/, 'printCommand: false'),
   )
   edit('.gitignore', (text) => `.wrangler/\n.dev.vars*\n${text}`)
   return {

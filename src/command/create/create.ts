@@ -1,9 +1,8 @@
 /** The command `comity create`: copies the starter into a new folder, and installs its packages. */
-import { mkdirSync, readdirSync, renameSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import process from 'node:process'
 import { readArguments, UsageError } from '../mistake.js'
-import { copyTree } from '../trees.js'
 import { addCloudflare } from './cloudflare.js'
 import { settingsOf } from './install-scripts.js'
 import { manifestOf, packagesOf, type Template } from './manifest.js'
@@ -80,7 +79,7 @@ function writeApp(folder: string, template: Template, hasWorker: boolean): void 
   const tarball = packInto(join(folder, 'vendor'))
   const parts = template === 'team' ? [template] : ['common', template]
   if (hasWorker) parts.push('cloudflare')
-  for (const part of parts) copyTree(join(packageRoot, 'starter', part), folder)
+  for (const part of parts) cpSync(join(packageRoot, 'starter', part), folder, { recursive: true, dereference: true })
   for (const file of readdirSync(folder)) {
     if (file.startsWith('_')) renameSync(join(folder, file), join(folder, `.${file.slice(1)}`))
   }

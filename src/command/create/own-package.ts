@@ -1,9 +1,8 @@
 /** The copy of Comity that runs this command. An app needs its tarball, since `comity` in the npm registry is another project. */
-import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { copyTree, removeTree } from '../trees.js'
 import { runNpm } from './npm.js'
 
 interface OwnManifest {
@@ -35,13 +34,14 @@ export function packInto(folder: string): string {
   const tarball = `comity-${manifest.version}.tgz`
   const copy = mkdtempSync(join(tmpdir(), 'comity-create-'))
   try {
-    for (const path of [...manifest.files, 'LICENSE', 'README.md']) copyTree(join(packageRoot, path), join(copy, path))
+    for (const path of [...manifest.files, 'LICENSE', 'README.md'])
+      cpSync(join(packageRoot, path), join(copy, path), { recursive: true, dereference: true })
     // npm runs the script `prepare` before it packs, and an installed package lacks that script's files.
     writeFileSync(join(copy, 'package.json'), JSON.stringify({ ...manifest, scripts: {} }, null, 2))
     runNpm(['pack', '--pack-destination=.'], copy, 'No app was written')
-    copyTree(join(copy, tarball), join(folder, tarball))
+    cpSync(join(copy, tarball), join(folder, tarball))
     return tarball
   } finally {
-    removeTree(copy)
+    rmSync(copy, { recursive: true, force: true })
   }
 }

@@ -1,20 +1,18 @@
-/** `comity create` with the faults of Node and PowerShell on Windows, which a script imitates on any system. */
+/** `comity create` under a name that is not ASCII, with the flags as PowerShell passes them. */
+
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { expect, it } from 'vitest'
+import { resolveFlag } from '../../../scripts/tree.js'
 import { temporaryPath } from '../../storage/lmdb/test-directories.js'
 import { packageRoot, readOwnManifest } from './own-package.js'
 
-/** `cpSync` and `rmSync` do nothing under a name that is not ASCII. npm only packs, and the package needs no `dist`. */
-const faults = `
+/** npm only packs, and the package needs no `dist`. */
+const stubs = `
 const fs = require('node:fs')
 const { join } = require('node:path')
-for (const name of ['cpSync', 'rmSync']) {
-  const real = fs[name]
-  fs[name] = (...args) => args.join().includes('José') || real(...args)
-}
 const { readFileSync } = fs
 fs.readFileSync = (path, options) => {
   const text = readFileSync(path, options)
@@ -29,12 +27,12 @@ require('node:module').syncBuiltinESMExports()
 
 it('makes a React app under the name José, although npm has taken --react for itself', { timeout: 120_000 }, () => {
   const home = join(temporaryPath(), 'José')
-  const [app, temporary, script] = [join(home, 'app'), join(home, 'temp'), join(home, 'faults.cjs')]
+  const [app, temporary, script] = [join(home, 'app'), join(home, 'temp'), join(home, 'stubs.cjs')]
   mkdirSync(temporary, { recursive: true })
-  writeFileSync(script, faults)
+  writeFileSync(script, stubs)
   const env = { ...process.env, TMPDIR: temporary, TEMP: temporary, npm_config_react: 'true' }
 
-  const args = ['--require', script, 'scripts/run.mjs', 'src/command/bin.ts', 'create', app]
+  const args = ['--require', script, resolveFlag, 'src/command/bin.ts', 'create', app]
   const { stdout, stderr } = spawnSync(process.execPath, args, { cwd: packageRoot, env, encoding: 'utf8' })
 
   expect(stdout, stderr).toContain('The app is ready')

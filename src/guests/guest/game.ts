@@ -47,7 +47,7 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
   #isServed = false
   /** When this page lost its member, ms. The clock stands still from then on, as that of a closed room does. */
   #stoppedAt: number | null = null
-  /** True until the present member has heard that the app uses the clock, if that member takes such a message. */
+  /** True until the present member has heard that the app uses the clock. */
   #owesClock = false
   /** The game's notices for this user. */
   #notices: NonNullable<News['dropped']> = []
@@ -165,7 +165,7 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
     if (!this.#last || !epoch.startsWith(this.#last.epoch)) this.#actions.changeAuthor()
     this.#last = { mark, epoch, version, now, at: platform.now() }
     this.#stoppedAt = null
-    if (isFirst) this.#owesClock = news.storesClock === true
+    if (isFirst) this.#owesClock = true
     if (verdict) for (const one of [verdict, ...later]) this.#actions.settle(one)
     if (isFirst) this.#actions.open(inFlightMax)
     this.#isServed ||= isFirst

@@ -1,5 +1,6 @@
 /** What a visit needs of a view or a document, and what it gives them. */
 import type { ComityError } from '../../client/errors.js'
+import type { TextStorage } from '../../client/page/platform.js'
 import type { GuestMessage, MemberMessage } from '../messages.js'
 
 /** Registered, so that it is the same in two bundles of one page. */
@@ -19,6 +20,8 @@ export interface Part {
   end(error: ComityError): void
   /** The page closes, and its link with it: this is the last moment to send. */
   hurry?(): void
+  /** The page was hidden, and may end without a further event. */
+  hidden?(): void
   /**
    * True while the part still sends its last edits after `end`. A visit that was left keeps its link for such a part,
    * until the part calls `detach`. If there is no link, or that link ends, the part gets `unlinked`.
@@ -32,6 +35,9 @@ export interface PartPort {
   /** Calls the visit's `onError`. */
   report(error: ComityError): void
   setTimer(run: () => void, ms: number): () => void
+  isHidden(): boolean
+  /** Where a document keeps its edits. Each key begins with `prefix`, and has `/TICKETID/`. */
+  readonly shelf: { storage(): TextStorage | null; readonly prefix: string; readonly ticketId: string }
   /** Frees the name. */
   detach(): void
 }

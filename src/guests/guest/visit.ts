@@ -18,8 +18,9 @@ import { type GuestMessage, isOutdated, isTicketRefusal, readMemberMessage, writ
 import type { Crowd } from '../places/place.js'
 import { Ways } from '../places/ways.js'
 import { browserPlatform, type GuestPlatform, installed } from '../platform.js'
-import { addressOf, readTicket } from '../ticket.js'
+import { addressOf, readTicket, ticketIdOf } from '../ticket.js'
 import { PlayedGame } from './game.js'
+import { editsOf, forgetEdits } from './kept-edits.js'
 import { Line, type LineEvents, type LineOptions } from './line.js'
 import { attachKey, type Part, type PartMessage, type PartPort } from './part.js'
 import { pauseAfter } from './turns.js'
@@ -45,7 +46,7 @@ const stableAfter = 1_000
  * Enters a room as a guest, with a ticket of `guests.invite()` or a link that has one.
  * Resolves when a member has admitted this page.
  * `options.onWaiting` says why that takes long. A guest has no worker, and stores only the secret of its `user`
- * and its pending actions.
+ * and its pending actions and edits.
  *
  * Rejects with `TypeError` for wrong arguments, with `signal.reason`, `TicketError` and `IncompatiblePeerError`. It
  * waits for a server that is down, and rejects with `RoomAuthError` or `SignalingError` if each refuses this page's
@@ -125,6 +126,7 @@ class Stay implements Visit {
         for (const part of this.#parts.values()) part.hurry?.()
         this.#hangUp()
       },
+      hidden: () => this.#tellParts((part) => part.hidden?.()),
       wake: () => (this.#line ? this.#line.kick() : this.#dial()),
     })
     endWithBlock(this, 'dispose', () => this.leave())
@@ -185,8 +187,15 @@ class Stay implements Visit {
     if (this.#parts.size >= namesMax)
       throw new LimitExceededError(`a guest asks for at most ${namesMax} names`, 'shareNames', namesMax)
     const isOwn = (): boolean => this.#parts.get(name) === part
+    const { platform, ticket } = this.#lineOptions
     const part: P = create({
-      setTimer: this.#lineOptions.platform.setTimer,
+      setTimer: platform.setTimer,
+      isHidden: () => platform.isHidden(),
+      shelf: {
+        storage: () => platform.storage(),
+        prefix: `${editsOf(ticket)}${JSON.stringify([this.user, name])}/`,
+        ticketId: ticketIdOf(ticket),
+      },
       send: (message) => isOwn() && (!this.#isOver || part.isSending) && this.#send(message),
       report: (error) => this.#report(error),
       detach: () => {
@@ -313,10 +322,11 @@ class Stay implements Visit {
   }
 
   #ended(reason: Parameters<LineEvents['ended']>[0], crowd?: Crowd): void {
-    const { platform, ways } = this.#lineOptions
+    const { platform, ways, ticket } = this.#lineOptions
     if (isTicketRefusal(reason) || reason === 'version') {
       const outdated = 'the members run another release of Comity than this guest: reload the older pages'
       this.#finish('failed', reason === 'version' ? new IncompatiblePeerError(outdated) : new TicketError(reason))
+      if (reason === 'revoked' || reason === 'removed') forgetEdits(platform, ticket)
       return
     }
     if (!this.#stalled && platform.now() - (this.#servedSince ?? Number.POSITIVE_INFINITY) >= stableAfter)

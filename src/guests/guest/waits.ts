@@ -22,5 +22,5 @@ export const waits = {
     'this page or its member has no WebRTC, and no server relays: use a signaling server with its relay',
   ),
   full: wait('full', 'each member has as many guests or handshakes as it takes: let a further member serve guests'),
-  noQuorum: wait('no-quorum', "too few of the room's voters are online"),
+  noQuorum: wait('no-quorum', "too few of the room's members are online"),
 } as const

@@ -1,6 +1,7 @@
 /** Which guests a room admits, as this member knows it: the store's tickets, and each end that it has ever heard of (U6). */
-import type { ComityError } from '../../client/errors.js'
+import { type ComityError, OutcomeUnknownError } from '../../client/errors.js'
 import { LoadableValue } from '../../client/observable.js'
+import type { TransactionOutcome } from '../../client/store/transaction.js'
 import type { Timer } from '../../shared/instant.js'
 import { endedMax } from '../../shared/tickets.js'
 import { TicketError } from '../errors.js'
@@ -46,6 +47,8 @@ export class Access {
   /** The tickets that are being written, and those that are being deleted, by their ids. */
   readonly #inviting = new Map<string, TicketRecord>()
   readonly #deleting = new Set<string>()
+  /** For each removal under way, the keys of the tickets that this page has made since its call. */
+  readonly #laterTickets = new Set<Set<string>>()
   /** The ids of the closing tickets whose users this member is asking for. */
   readonly #asking = new Set<string>()
   /** True once `#stored` has this member's copy of the store. */
@@ -170,6 +173,7 @@ export class Access {
 
   async invite(id: string, ticket: TicketRecord, online: () => readonly OnlineGuest[]): Promise<void> {
     const { store } = this.#context.room
+    for (const later of this.#laterTickets) later.add(`${this.#prefix}ticket/${id}`)
     await store.observeAll(this.#prefix).loaded
     const ids = this.#ids().filter((id) => !this.#deleting.has(id) && !this.#inviting.has(id))
     const spare = spareTickets({
@@ -201,7 +205,7 @@ export class Access {
     const key = kept ? `kept/${id}` : `ticket/${id}`
     this.#end(key, kept ?? 'revoked')
     if (!this.#stored.has(`ticket/${id}`)) await this.#confirm(id)
-    await this.#write(key)
+    await this.#record(key)
   }
 
   /**
@@ -244,6 +248,7 @@ export class Access {
 
   /** Asks a majority for this ticket. Rejects with `TicketError` if the room lacks it, and as a read of the store does. */
   async #confirm(id: string, options?: { whenNoQuorum: 'reject' }): Promise<void> {
+    await this.#decide(`ticket/${id}`, options)
     if (!(await this.#context.room.store.get(`${this.#prefix}ticket/${id}`, options))) throw new TicketError('unknown')
   }
 
@@ -257,9 +262,43 @@ export class Access {
       })
     this.#end(key, admitting([...this.#stored].map(([key, { value }]) => [key, value])))
     // This member's copy may lack a ticket that another one has just made.
-    const entries = await this.#context.room.store.entries(`${this.#prefix}ticket/`)
+    const later = new Set<string>()
+    this.#laterTickets.add(later)
+    const entries = await this.#decide('ticket/')
+      .then(() => this.#context.room.store.entries(`${this.#prefix}ticket/`))
+      .then((all) => all.filter(({ key }) => !later.has(key)))
+      .finally(() => this.#laterTickets.delete(later))
     this.#end(key, admitting(entries.map(({ key, value }) => [key.slice(this.#prefix.length), value])))
-    await this.#write(key)
+    await this.#record(key)
+  }
+
+  /** Writes an end, and resolves when each member that reads the room or its box will find it. */
+  async #record(key: string): Promise<void> {
+    const end = this.#ends.get(key) as End
+    for (;;) {
+      await this.#write(key)
+      const outcome = await this.#decide(key)
+      // A merge lists the write if a colleague has written that key meanwhile.
+      const [read] = outcome?.results ?? []
+      if (!read || !('found' in read) || covers(key, endOf(key, read.found?.value), end)) return
+      // A ticket that has left the store admits no guest.
+      if (!this.#hasTicket(key, end)) return
+    }
+  }
+
+  /**
+   * A draft serves plain writes and reads, and the other members know nothing of it (X10). This comparison changes nothing,
+   * and waits as each decision does. Its result has the key's value. Undefined in a room without drafts.
+   */
+  async #decide(short: string, options?: { whenNoQuorum: 'reject' }): Promise<TransactionOutcome | undefined> {
+    const { room, peer } = this.#context
+    if (!peer.mailbox) return undefined
+    const key = this.#prefix + short
+    return room.store
+      .transact({ compare: [{ key, exists: true }], then: [{ get: key }], else: [{ get: key }] }, options)
+      .catch((error) =>
+        error instanceof OutcomeUnknownError && !options ? this.#decide(short) : Promise.reject(error),
+      )
   }
 
   /** Takes an end that another member has told. */

@@ -161,8 +161,8 @@ export interface Guests extends Disposable {
    * Ends a ticket, given as its text or its `id`, and with it its guests. They are cut off at once, at each member
    * in reach. With `keepGuests`, some users keep their access, and no other user gets any.
    *
-   * Resolves when a majority has the end. Rejects with `TypeError`, `RangeError`, `TicketError`, and as a write of
-   * the store does.
+   * Resolves when a majority has the end. With a mailbox it is a decision, so it waits while the page is offline. Rejects
+   * with `TypeError`, `RangeError`, `TicketError`, and as a write of the store does.
    *
    * - Once a guest was told that its access has ended, a reload of the member does not undo that, even if the call has
    *   rejected. With `storage: 'memory'` that needs another member that has heard of it.

@@ -86,9 +86,8 @@ export class MemberTopic extends TopicPlace implements Place {
       this.#callers.delete(from)
       events.signal(this, from, text)
     } else if (to === 'any') this.#hearCall(from, text)
-    else if (to === 'all' && text === 'who') this.#sayHere()
     else if (to === 'many' || text === 'here') {
-      if (to !== 'all') this.#hasSpokenLast = false
+      this.#hasSpokenLast = false
       for (const guest of readAnswers(text).keys()) if (this.#turns.get(guest)?.mayYield) this.#endTurn(guest)
       if (this.#members.size < membersMax) this.#members.add(from)
       this.subscription.confirm()

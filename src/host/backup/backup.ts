@@ -40,7 +40,7 @@ export function planImport(
   machine: MachineState,
   present: NamedValues,
   backup: Backup,
-  overwrite: boolean,
+  { overwrite, tickets }: { readonly overwrite: boolean; readonly tickets: boolean },
 ): ImportPlan {
   const skipped: string[] = []
   /** The entries to write, and all entries of the room afterwards. */
@@ -50,7 +50,7 @@ export function planImport(
     isLeftOut?: (name: string) => boolean,
   ) => {
     const after = new Map(existing)
-    const isSkipped = (name: string) => !overwrite && (after.has(name) || isLeftOut?.(name))
+    const isSkipped = (name: string) => (!overwrite && after.has(name)) || isLeftOut?.(name)
     const chosen = entries.filter(([name]) => !isSkipped(name))
     for (const [name] of entries) if (isSkipped(name)) skipped.push(name)
     for (const [name, value] of chosen) after.set(name, value)
@@ -58,7 +58,8 @@ export function planImport(
   }
   const { items } = machine.store
   const stored = [...items].map(([key, { value }]) => [key, value] as const)
-  const skipsTickets = mayHaveDeletedTickets(machine, stored, backup.keys)
+  // No backup knows which of its tickets were revoked later (U6).
+  const skipsTickets = !tickets || (!overwrite && mayHaveDeletedTickets(machine, stored, backup.keys))
   const keys = choose(backup.keys, stored, (key) => skipsTickets && key.startsWith('comity:guests/'))
   const counters = choose(backup.counters, counter.in(machine))
   const variables = choose(backup.variables, present)

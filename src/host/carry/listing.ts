@@ -3,10 +3,11 @@
 import type { MergeRecords, UnmergedRecord } from '../../contract/merges.js'
 import { dotsCover } from '../../shared/dots.js'
 import { isCopyId } from '../../shared/reducer-copy.js'
+import { notesBeyond } from './edit-bases.js'
 
 /**
- * Stores what is left of an ended store after a pass over it. The store itself is dropped unless
- * a record is `pending`. So are the earlier records for which `hasArrived` holds. Never rejects.
+ * Stores what is left of an ended store after a pass over it. The store itself and the notes of its edits are
+ * dropped unless a record is `pending`. So are the earlier records for which `hasArrived` holds. Never rejects.
  */
 export function settleStore(
   records: MergeRecords,
@@ -17,7 +18,8 @@ export function settleStore(
   return records
     .update((merges) => {
       // Another tab has finished this store.
-      if (!merges.ended.some((store) => store.id === id)) return merges
+      const settled = merges.ended.find((store) => store.id === id)
+      if (!settled) return merges
       const others = merges.unmerged.filter(
         (one) => (one.from !== id || one.reason !== 'pending') && !hasArrived?.(one),
       )
@@ -25,7 +27,8 @@ export function settleStore(
       const ended = merges.ended
         .filter((store) => isPending || store.id !== id)
         .map((store) => (store.id === id ? { ...store, state: undefined } : store))
-      return { ended, unmerged: newest(others, left) }
+      const edits = !isPending && merges.edits && notesBeyond(settled.clock, merges.edits)
+      return { ended, unmerged: newest(others, left), ...(edits && { edits }) }
     })
     .catch((error) => records.failed(error))
 }

@@ -1,5 +1,6 @@
 /** The lasting votes that a merge carries, with the rounds that they have passed (S19). */
 import { barrier } from '../../machine/barrier/barrier.js'
+import { keptRounds } from '../../machine/barrier/capacity.js'
 import type { CarriedRound } from '../../machine/barrier/commands.js'
 import { callsIn, recordOf } from '../../machine/barrier/lasting.js'
 import { arrivalsNeeded, verdictSoFar } from '../../machine/barrier/phase.js'
@@ -11,10 +12,10 @@ import { isSameRound, openRound, sendable } from '../../shared/round.js'
 /** A command for each kept round of each barrier that has had lasting votes, the oldest first, and one for its open round. */
 export function roundsOf(machine: MachineState): CarriedRound[] {
   return [...barrier.in(machine).values()].flatMap((one) => {
-    const { name, parties, share, timeout, stages, lasting, withdrawn, rounds = [] } = one
+    const { name, parties, share, timeout, stages, lasting, withdrawn } = one
     if (!withdrawn) return []
     const options = { name, parties, share, timeout, stages, ...(lasting && { lasting }), count: 'users' } as const
-    const all = [recordOf(one, verdictSoFar(machine, one)), ...rounds]
+    const all = [recordOf(one, verdictSoFar(machine, one)), ...keptRounds(one)]
     return all.reverse().map((round) => ({ type: 'barrier.carry', ...options, round }))
   })
 }

@@ -6,6 +6,7 @@ import { encodeMachine, type MachineState } from '../../machine/machine.js'
 import { queue } from '../../machine/queue/queue.js'
 import type { Lineage } from '../../storage/storage.js'
 import { aloneFrom, asFork } from '../carry/copied-store.js'
+import { fitted } from '../carry/edit-bases.js'
 import { numbersIn } from '../carry/repeats.js'
 import { endedStoreOf, withRounds } from '../carry/taken-along.js'
 import type { HistoryActionsParts } from '../history-actions.js'
@@ -44,7 +45,7 @@ export function leaveHistory(
 ): void {
   const { options, raft, inherited, stateMachine, peers, shutdown } = parts
   const history = parts.history()
-  const { machine: logged, deletions, ties } = parts.afterLog()
+  const { machine: logged, deletions, ties, edits } = parts.afterLog()
   const { tokenBase, appliedIndex } = logged
   const tokenFloor = Math.max(options.tokenFloor, tokenBase + appliedIndex)
   const { roomId } = successor
@@ -89,6 +90,8 @@ export function leaveHistory(
   const ended = lineage && withRounds(endedStoreOf(logged, lineage, ties, calls, isNeeded), logged, lineage)
   const state = ended &&
     !options.self.resident && { state: { index: appliedIndex, data: encodeMachine({ ...logged, successor: null }) } }
+  const notes = fitted(options.merges?.current.edits ?? [], edits)
+  const noted = notes.length > 0 && { edits: notes }
   options.emit({
     type: 'reset',
     reset: { cause: 'merged', ...lost, dropped },
@@ -96,7 +99,7 @@ export function leaveHistory(
       roomId,
       tokenFloor,
       shared,
-      ended: ended && prepare({ ...ended, ...state, numbers: numbersIn(log, logged, partsAt) }),
+      ended: ended && prepare({ ...ended, ...state, ...noted, numbers: numbersIn(log, logged, partsAt) }),
     },
   })
   // The page repeats what it can, and reports the outcome of other commands as unknown.

@@ -129,6 +129,7 @@ export class HistoryMerge {
     const { peerId, lineage } = stranger
     const { raft, machine, lookout, reopens, now, mail } = this.#context
     lookout?.judged?.(peerId, claim.hasQuorum)
+    this.#noteFounding(lineage, claim)
     const mine = this.#lineage()
     if (!mine || machine.successor || this.#isDraftFor(stranger)) return
     const hasQuorum = raft.hasQuorum && !this.#isLooking
@@ -153,6 +154,13 @@ export class HistoryMerge {
       return
     else if (isReturning && mail?.witness !== 'returning' && isAhead(worked, other)) lookout.judged?.(peerId, false)
     else this.#leave(own, other)
+  }
+
+  /** V5. With a mailbox the box tells, since the older founding may be a draft that nobody has seen saved. */
+  #noteFounding({ roomId }: Lineage, { foundedAt }: HistoryClaim): void {
+    const { machine, hasMailbox, variables } = this.#context
+    if (hasMailbox || !machine.roomId || machine.roomId === roomId || machine.foundedAt === foundedAt) return
+    variables?.notice({ type: 'founded', at: 1_000 * Math.max(machine.foundedAt, foundedAt) })
   }
 
   /** N12: the claim that this stranger is told. It ends with the last work while the stranger may be ahead. */

@@ -17,7 +17,7 @@ import type { Lineage } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
 import type { Item } from '../wire/frame.js'
 import type { Peer } from '../wire/peer.js'
-import { pingEvery, turnsOf } from '../wire/pings.js'
+import { pingEvery, turnsOf, usualSilence } from '../wire/pings.js'
 import { foundAnewAfter } from './limits.js'
 import { forkSaved } from './saved-fork.js'
 
@@ -104,11 +104,11 @@ export class Recovery {
   begin(done: Done, founds: Founding = 'after-search'): void {
     const { raft, self, now, lookout, reopens, peers } = this.#context
     if (raft.hasQuorum) {
-      done(refused('the room has its quorum: there is nothing to recover'))
+      done(refused('enough members are online: there is nothing to recover'))
       return
     }
     if (lookout?.expectsQuorum || this.#actions.isForking()) {
-      done(refused('this peer has just started, woken up or joined a fork, and still looks for the others'))
+      done(refused('this page has just started, woken up or joined the room anew, and still looks for the others'))
       return
     }
     // N12: a new tab has found the room if the log of a closed tab has it.
@@ -208,9 +208,8 @@ export class Recovery {
    * history.
    */
   #asked(from: PeerId, forkId: string): void {
-    const { raft } = this.#context
     // A peer that hears another leader refuses, since the room still has its quorum.
-    if ((raft.hasQuorum && raft.leader !== from) || !this.#lineage() || this.#actions.isForking()) {
+    if (this.#hearsLeaderOtherThan(from) || !this.#lineage() || this.#actions.isForking()) {
       this.#context.send(from, { type: 'position', forkId, position: null })
       return
     }
@@ -218,6 +217,13 @@ export class Recovery {
     this.#withdraw()
     this.#agree(forkId, from)
     this.#context.send(from, { type: 'position', forkId, position: this.#position() })
+  }
+
+  /** After stalls the core counts on a dead leader for up to 10 s (M5), so the link has to be heard too. */
+  #hearsLeaderOtherThan(asker: PeerId): boolean {
+    const { raft, self, peers, quorumTrip } = this.#context
+    if (!raft.hasQuorum || raft.leader === null || raft.leader === asker) return false
+    return raft.leader === self.peerId || peers.isReachable(raft.leader, usualSilence(quorumTrip))
   }
 
   #answered(from: PeerId, forkId: string, position: Position | null): void {
@@ -232,7 +238,7 @@ export class Recovery {
     }
     this.#withdraw()
     this.ended()
-    this.#settle(refused(`the room has its quorum: ${from} is in touch with it`))
+    this.#settle(refused(`enough members are online: ${from} is in touch with them`))
   }
 
   /** Drops this peer's attempt. If that has named no leader, no fork can follow, so the asked peers stop standing by. */
@@ -300,7 +306,10 @@ export class Recovery {
   #giveUp(): void {
     const { raft, peers, self } = this.#context
     const missing = raft.configuration.voters.filter((peerId) => peerId !== self.peerId && !peers.isReachable(peerId))
-    this.fail({ ok: false, failure: { code: 'no-quorum', message: 'no new quorum has come', details: { missing } } })
+    this.fail({
+      ok: false,
+      failure: { code: 'no-quorum', message: 'too few members have gone on with this page', details: { missing } },
+    })
   }
 
   #settle(reply: Reply<null>): void {

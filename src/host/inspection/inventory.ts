@@ -4,6 +4,8 @@ import type { Inventory, InventoryQuery, Item, KeyRecord, LimitUse, Listing } fr
 import type { HostMetrics } from '../../contract/records.js'
 import { ballot } from '../../machine/ballot/ballot.js'
 import { ballotsMax } from '../../machine/ballot/limits.js'
+import { barrier } from '../../machine/barrier/barrier.js'
+import { hasPage } from '../../machine/barrier/capacity.js'
 import { counter } from '../../machine/counter/counter.js'
 import { countersMax } from '../../machine/counter/limits.js'
 import { election } from '../../machine/election/election.js'
@@ -35,7 +37,7 @@ export function takeInventory(
       counters.map(([name, value]) => ({ name, value })),
       query.rows,
     ),
-    limits: listLimits(machine, items, metrics, waitingMax),
+    limits: listLimits(machine, metrics, waitingMax),
     metrics,
   }
 }
@@ -75,19 +77,14 @@ function listKeys({ store }: MachineState, query: InventoryQuery): Listing<KeyRe
   return { rows, total: found.length }
 }
 
-function listLimits(
-  machine: MachineState,
-  items: readonly WholeItem[],
-  metrics: HostMetrics,
-  waitingMax: number,
-): LimitUse[] {
+function listLimits(machine: MachineState, metrics: HostMetrics, waitingMax: number): LimitUse[] {
   const { limits } = settingsOf(machine)
   const queues = [...machine.locks.resources.values()].map(({ queue }) => queue.length)
   return [
     { limit: 'locks', used: queues.length, max: limits.locks },
     { limit: 'lockQueue', used: queues.reduce((a, b) => Math.max(a, b), 0), max: limits.lockQueue },
     { limit: 'semaphores', used: machine.semaphores.byName.size, max: semaphoresMax },
-    { limit: 'barriers', used: items.filter(({ kind }) => kind === 'barrier').length, max: limits.barriers },
+    { limit: 'barriers', used: [...barrier.in(machine).values()].filter(hasPage).length, max: limits.barriers },
     { limit: 'elections', used: election.in(machine).size, max: electionsMax },
     { limit: 'ballots', used: ballot.in(machine).open.size, max: ballotsMax },
     { limit: 'counters', used: counter.in(machine).size, max: countersMax },

@@ -156,14 +156,14 @@ function tasks(machine: MachineState, claim: ClaimOf): WholeItem[] {
 }
 
 function ballots(machine: MachineState, claim: ClaimOf): WholeItem[] {
-  return [...ballot.in(machine).open.values()].map(({ key, session, voters }) => {
+  return [...ballot.in(machine).open.values()].map(({ key, session, voters, proposer }) => {
     const silent = voters.filter(({ vote }) => vote === null)
     return {
       kind: 'ballot',
       name: key,
       note: `${voters.length - silent.length} of ${voters.length} votes`,
       holders: silent.map(({ peerId }) => ({ peerId, note: 'has not voted', age: null })),
-      waiters: [claim(session, 'proposer')],
+      waiters: [{ ...claim(session, 'proposer'), ...(proposer && { peerId: proposer.peerId }) }],
     }
   })
 }

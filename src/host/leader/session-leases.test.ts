@@ -136,6 +136,15 @@ describe('[S5] a confirmation of a page\u2019s time', () => {
     expect(echoes()).toHaveLength(1)
   })
 
+  it('is sent in a later term, although an end of the session was in a log that is dropped', () => {
+    leases.ending(bob, context.machine.appliedIndex + 50)
+    Object.assign(context.core, { entriesAfter: () => [] })
+    leases.inherit()
+    alive(50)
+    round()
+    expect(echoes()).toHaveLength(1)
+  })
+
   it('is not sent for a session that has ended', () => {
     alive(50)
     context.script.close('bob')

@@ -1,4 +1,4 @@
-import type { Tie } from '../../contract/merges.js'
+import type { EditNote, Tie } from '../../contract/merges.js'
 import type { Instruction } from '../../machine/command.js'
 import { applyEntry, createMachine, decodeMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
 import type { Applied } from '../../machine/outcome.js'
@@ -6,6 +6,7 @@ import { defaultSettings } from '../../machine/settings.js'
 import { machineVersion, NewerMachineError } from '../../machine/version.js'
 import { type Configuration, type Entry, type EntryId, emptyConfiguration, noEntry } from '../../raft/entry.js'
 import type { Snapshot } from '../../raft/message.js'
+import { editNoteOf } from '../carry/edit-notes.js'
 import { tieOf } from '../carry/ended-store.js'
 import type { Standing } from '../wire/greeting.js'
 import { Deletions } from './deletions.js'
@@ -26,6 +27,8 @@ const keysPerInterval = 8_192
 export class StateMachine {
   /** The ties of the applied entries, until `keepTies` has stored them (N4). */
   readonly ties: Set<Tie> = new Set()
+  /** The notes of this browser's edits, until `keepEdits` has stored them or the room is saved (N13). */
+  readonly edits: EditNote[] = []
   #machine: MachineState
   /** The configuration at the applied index. That of the log may be newer. */
   #configuration: Configuration
@@ -38,12 +41,19 @@ export class StateMachine {
   readonly #tailEntries: number
 
   readonly #canApply: number
+  readonly #editor: string | undefined
 
   /**
    * `canApply`: the highest machine version that this code supports. An entry or a snapshot of a
-   * higher one throws a `NewerMachineError` (F5).
+   * higher one throws a `NewerMachineError` (F5). `editor`: the browser whose edits are noted.
    */
-  constructor(snapshot: Snapshot | null, { tailEntries }: SnapshotSizes, canApply: number = machineVersion) {
+  constructor(
+    snapshot: Snapshot | null,
+    { tailEntries }: SnapshotSizes,
+    canApply: number = machineVersion,
+    editor?: string,
+  ) {
+    this.#editor = editor
     this.#tailEntries = tailEntries
     this.#canApply = canApply
     this.#machine = snapshot ? decodeMachine(snapshot.data, canApply) : createMachine()
@@ -65,39 +75,44 @@ export class StateMachine {
   apply(entry: Entry, decoded?: Instruction): Applied {
     if (entry.type === 'configuration') this.#configuration = entry.configuration
     const applied = applyEntry(this.#machine, entry, this.#canApply, decoded)
-    if (this.#hasSeveralBrowsers()) this.#shared = entry
+    if (this.hasSeveralBrowsers()) this.#shared = entry
     this.#deletions.note(applied, this.#machine)
     const tie = tieOf(applied, this.#machine)
     if (tie) this.ties.add(tie)
+    const note = editNoteOf(applied, this.#machine, this.#editor)
+    if (note) this.edits.push(note)
     return applied
   }
 
   /**
-   * The machine, the deletions and the ties as they would be after these entries, as far as this code can
+   * The machine, the deletions, the ties and the notes of edits as they would be after these entries, as far as this code can
    * apply them.
    */
   ahead(entries: readonly Entry[]): {
     readonly machine: MachineState
     readonly deletions: Deletions
     readonly ties: readonly Tie[]
+    readonly edits: readonly EditNote[]
   } {
     const machine = decodeMachine(encodeMachine(this.#machine), this.#canApply)
     const deletions = this.#deletions.copy()
-    const ties = [...this.ties]
+    const [ties, edits] = [[...this.ties], [...this.edits]]
     try {
       for (const entry of entries) {
         const applied = applyEntry(machine, entry, this.#canApply)
         deletions.note(applied, machine)
         const tie = tieOf(applied, machine)
         if (tie) ties.push(tie)
+        const note = editNoteOf(applied, machine, this.#editor)
+        if (note) edits.push(note)
       }
     } catch (error) {
       if (!(error instanceof NewerMachineError)) throw error
     }
-    return { machine, deletions, ties }
+    return { machine, deletions, ties, edits }
   }
 
-  #hasSeveralBrowsers(): boolean {
+  hasSeveralBrowsers(): boolean {
     const { sessions, peers } = this.#machine
     let first: string | undefined
     return this.#configuration.voters.some((peerId) => {

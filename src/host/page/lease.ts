@@ -167,6 +167,7 @@ export class OwnLease {
       session: newest.session,
       sentAt: newest.sentAt,
       clusterTime: newest.clusterTime,
+      index: appliedIndex,
     })
   }
 

@@ -277,7 +277,7 @@ describe('of a barrier', () => {
   const phase = () => context.machine.parts.get('barrier') as ReadonlyMap<string, { readonly phase: number }>
 
   beforeEach(() => {
-    if (context.machine.version < 3) context.script.raise(3)
+    context.script.raise()
   })
 
   describe('a command about a hold', () => {

@@ -4,6 +4,7 @@
  */
 
 import type { Call, LockHandle, LockLoss, Notice, Reply } from '../../contract/messages.js'
+import type { Ballots } from '../../machine/ballot/state.js'
 import type { Command, SessionId } from '../../machine/command.js'
 import type { Kind, SessionClaim } from '../../machine/define.js'
 import type { MachineEvent, Outcome, Recall } from '../../machine/outcome.js'
@@ -18,7 +19,8 @@ type Asked = Extract<Notice, { type: 'request' }>
 
 interface Request {
   readonly handle: LockHandle
-  readonly command: Command
+  /** A proposal becomes `ballot.follow` once its ballot is open, so that no later session proposes again (S25). */
+  command: Command
   readonly kind: Kind
   /** The hold to which the command refers, for commands of the kind `about`. */
   readonly of: LockHandle | null
@@ -248,8 +250,9 @@ export class PageRequests {
    * A user's vote is tied to its round instead.
    */
   #askAgain(request: Request, isSeen: boolean): void {
-    if (request.kind === 'verdict' && !isSeen && !request.arrival?.isVote) {
-      const failure = unknownOutcome(this.#session.id, 'this peer has missed a part of the log')
+    const isRepeatable = request.arrival?.isVote || request.command.type === 'ballot.follow'
+    if (request.kind === 'verdict' && !isSeen && !isRepeatable) {
+      const failure = unknownOutcome(this.#session.id, 'this page missed some changes of the room')
       this.#answer(request, { type: 'failed', failure })
       return
     }
@@ -274,8 +277,20 @@ export class PageRequests {
     else {
       request.state = 'queued'
       request.arrival?.queued(request.number)
-      this.#context.emit({ type: 'queued', handle: request.handle })
+      if (request.command.type === 'ballot.propose') this.#followBallot(request)
+      const { handle, command } = request
+      this.#context.emit({
+        type: 'queued',
+        handle,
+        ...(command.type === 'ballot.follow' && { ballot: command.ballot }),
+      })
     }
+  }
+
+  #followBallot(request: Request): void {
+    const { open } = this.#context.machine.parts.get('ballot') as Ballots
+    const own = [...open.values()].find((one) => one.session === this.#session.id && one.request === request.number)
+    if (own?.proposer) request.command = { type: 'ballot.follow', ballot: own.id }
   }
 
   #answer(request: Request, answer: Outcome): void {

@@ -169,13 +169,13 @@ export class PageWrites {
   #resultOf(write: Write): Outcome | Failure | 'pending' | null {
     const { history, needsHold, sent } = write.trace
     const isEarlier = (sent?.session ?? 0) < (this.#parts.session.id ?? 0)
-    if (history !== this.#history || !isEarlier) return unknownOutcome(null, 'the room began a new history')
+    if (history !== this.#history || !isEarlier) return unknownOutcome(null, 'this page joined the room anew')
     if (sent) {
       const ended = this.#endOf(sent.session)
       if (ended === 'pending') return ended
       if (!ended || sent.number <= ended.lastNumber) {
         const answer = ended?.answers.at(sent.number - ended.lastNumber - 1)
-        return answer ?? unknownOutcome(sent.session, `session ${sent.session} ended`)
+        return answer ?? unknownOutcome(sent.session, 'the room lost touch with this page')
       }
       write.trace = { history, needsHold, sent: null }
     }

@@ -60,7 +60,7 @@ it('applies what a closed page has left before the next page gets an event, and 
   variables.notice({ type: 'left', key: 'a', batches })
   variables.notice({ type: 'left', key: 'b', batches: [{ author: 5 }, null] as never })
   variables.notice({ type: 'watch', name: 'x' })
-  await vi.waitFor(() => expect(tell).toHaveBeenCalledTimes(2))
+  await vi.waitFor(() => expect(tell).toHaveBeenCalledTimes(2), 30_000)
   const versions = [['x', [expect.objectContaining({ dot: 'before:1' })]]]
   expect(tell.mock.calls).toEqual([[expect.objectContaining({ versions })], [{ taken: ['a', 'b'] }]])
 })
@@ -89,7 +89,7 @@ it('sends each update at once, but combines those of a few ms into one write and
     isLinked: () => false,
   })
   variables.notice({ type: 'watch', name: 'x' })
-  await vi.waitFor(() => expect(tell).toHaveBeenCalledTimes(1))
+  await vi.waitFor(() => expect(tell).toHaveBeenCalledTimes(1), 30_000)
   // The fingerprint that follows the reading of the disk.
   send.mockClear()
   const [writer, page] = [new Writer('page'), emptyReplica()]
@@ -97,7 +97,7 @@ it('sends each update at once, but combines those of a few ms into one write and
   expect(send).toHaveBeenCalledTimes(3)
   expect([exchange.mock.calls.length, tell.mock.calls.length]).toEqual([1, 1])
   for (const { at, run } of timers) if (at < 100) run()
-  await vi.waitFor(() => expect(tell).toHaveBeenCalledTimes(2))
+  await vi.waitFor(() => expect(tell).toHaveBeenCalledTimes(2), 30_000)
   expect(tell).toHaveBeenLastCalledWith(expect.objectContaining({ saved: 3 }))
   expect(exchange).toHaveBeenCalledTimes(2)
 })

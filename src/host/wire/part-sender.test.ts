@@ -21,10 +21,13 @@ class Line {
     },
   )
 
-  constructor(
-    readonly kbit: number,
-    public roundTrip: number,
-  ) {}
+  readonly kbit: number
+  public roundTrip: number
+
+  constructor(kbit: number, roundTrip: number) {
+    this.kbit = kbit
+    this.roundTrip = roundTrip
+  }
 
   run(): void {
     for (let next = this.underWay.shift(); next; next = this.underWay.shift()) {

@@ -58,3 +58,11 @@ export class Pings {
     return { isRound, peerIds: [...own, ...inTurn(others, this.#round)] }
   }
 }
+
+/** A congested link delivers once in a round trip. It may be silent for this many, which leaves room for a late burst. */
+const silentTrips = 1.5
+
+/** How long a working link with this round trip may be silent, ms. */
+export function usualSilence(trip = 0): number {
+  return Math.max(1.5 * pingEvery, silentTrips * trip)
+}

@@ -85,7 +85,7 @@ export const hello: HelloItem = {
   founded: true,
   joined: true,
   resident: false,
-  canApply: 8,
+  canApply: 9,
   roomVersion: 1,
 }
 export const ping: Item = { type: 'ping', time: 1 }

@@ -3,6 +3,7 @@ import type { Command } from '../command.js'
 import { nextDeadline } from '../deadlines.js'
 import { decodeMachine, encodeMachine } from '../machine.js'
 import { isUsed, viewOf } from '../registry.js'
+import { defaultTiming } from '../settings.js'
 import { lock, put, release, roomAt } from '../test-script.js'
 import { ballot } from './ballot.js'
 import { Chamber, type ProposeOptions } from './test-ballot.js'
@@ -117,14 +118,15 @@ describe('a ballot', () => {
     expect(m.told('ann', proposal)).toEqual(decided('void', { reason: 'store-full' }))
   })
 
-  it('ends undecided for its voters when the proposer leaves or withdraws it', () => {
+  it('ends undecided for its voters when the proposer withdraws it, in its session or later', () => {
     const m = new Chamber('ann', 'bob', 'cid')
     const withdrawn = m.propose('ann')
     const [one] = m.open
     m.send('ann', { type: 'ballot.release', request: withdrawn })
     m.propose('ann')
     const [two] = m.open
-    m.close('ann')
+    m.reload('ann')
+    m.send('ann', { type: 'ballot.withdraw', ballot: two?.id ?? 1 })
     expect(m.open).toEqual([])
     for (const { id = 0 } of [one ?? {}, two ?? {}]) {
       expect(viewOf(m.script.state, 'ballot', `ballot ${id}`)).toMatchObject({
@@ -189,6 +191,69 @@ describe('a ballot', () => {
     expect(isUsed(m.script.state)).toBe(false)
     m.propose('ann')
     expect(isUsed(m.script.state)).toBe(true)
+  })
+})
+
+describe('[S25] the end of a session', () => {
+  const { lease } = defaultTiming
+  const verdictOf = (m: Chamber<string>) => [...ballot.in(m.script.state).verdicts.values()].at(-1)
+
+  it("leaves a ballot open, also in a snapshot, and only the proposer's user can follow it", () => {
+    const m = new Chamber('ann', 'bob', 'cid')
+    m.propose('ann', { timeout: null })
+    const follow = { type: 'ballot.follow', ballot: m.open[0]?.id ?? 1 } as const
+    m.reload('ann')
+    m.script.state = decodeMachine(m.bytes())
+    expect(viewOf(m.script.state, 'ballot', `ballot ${follow.ballot}`)).toMatchObject({ proposal: { proposer: 'ann' } })
+    const hers = m.send('ann', follow)
+    const life = { peerId: 'eve', incarnation: { counter: 1, nonce: 'n' }, attempt: 1, tokenFloor: 0 }
+    const { opened } = m.script.apply({ type: 'open', ...life, browserId: 'another', state: null })
+    expect(m.script.send(opened?.session ?? 0, follow).outcome).toMatchObject(refused('conflict'))
+    for (const peer of ['bob', 'cid'] as const) m.vote(peer, 'accept')
+    for (const request of [hers, m.send('ann', follow)]) expect(m.told('ann', request)).toEqual(decided('accepted'))
+    expect(m.told('ann', m.send('ann', { ...follow, ballot: 1 }))).toMatchObject(refused('outcome-unknown'))
+  })
+
+  it('withdraws a ballot with a fence, which could only become void', () => {
+    const m = new Chamber('ann', 'bob')
+    const { token = 0 } = m.told('ann', m.send('ann', lock('floor'))) as { token?: number }
+    m.propose('ann', { fence: { name: 'floor', token } })
+    m.close('ann')
+    expect(verdictOf(m)).toMatchObject({ outcome: 'undecided', reason: 'withdrawn' })
+  })
+
+  it('makes a voter silent after a lease, and leaves it in the count', () => {
+    const m = new Chamber(...five)
+    m.propose('ann', { timeout: null })
+    for (const peer of ['ann', 'bob'] as const) m.vote(peer, 'accept')
+    for (const peer of ['cid', 'dan', 'eve'] as const) m.close(peer)
+    m.pass(lease - 1)
+    m.script.state = decodeMachine(m.bytes())
+    expect(m.open).toHaveLength(1)
+    m.pass(1)
+    expect(verdictOf(m)).toMatchObject({ outcome: 'undecided', silent: ['cid', 'dan', 'eve'] })
+  })
+
+  it.each([
+    ['waits for a page that responds after a reload', true],
+    ['gives up a page that does not respond after a reload', false],
+  ])('%s', (_, responds) => {
+    const m = new Chamber('ann', 'bob')
+    m.propose('ann', { timeout: null })
+    m.vote('ann', 'accept')
+    m.reload('bob')
+    if (responds) m.respond('bob')
+    m.pass(lease)
+    expect(m.open).toHaveLength(responds ? 1 : 0)
+  })
+
+  it('leaves a silent voter its vote while the ballot waits for another one', () => {
+    const m = new Chamber('ann', 'bob', 'cid')
+    const proposal = m.propose('ann', { timeout: null, accept: 1 })
+    m.send('bob', { type: 'ballot.leave', ballot: m.open[0]?.id ?? 1 })
+    m.script.state = decodeMachine(m.bytes())
+    for (const peer of ['bob', 'ann', 'cid'] as const) m.vote(peer, 'accept')
+    expect(m.told('ann', proposal)).toEqual(decided('accepted'))
   })
 })
 

@@ -6,19 +6,27 @@ import {
   type Definition,
   definePrimitive,
   type Failed,
+  refuse,
   type SessionClaim,
-  type Turn,
 } from '../define.js'
 import { limitExceeded, type MachineState, userOf } from '../state.js'
 import { storeKeyMax } from '../store/command.js'
+import { awaitedVoter, type BallotTurn, beginAbsence, endAbsence, respondersOf } from './absence.js'
 import { type BallotCommand, type BallotCommands, commands } from './commands.js'
 import { type Decision, decide, decideEarly, type Tally } from './decide.js'
-import { ballotsMax, ballotTimeMax, rationaleMax, respondersMax, verdictsMax, verdictTextMax } from './limits.js'
+import {
+  ballotsMax,
+  ballotTimeMax,
+  outlastsSince,
+  rationaleMax,
+  respondersMax,
+  verdictsMax,
+  verdictTextMax,
+} from './limits.js'
 import { savedBallots } from './saved.js'
 import type { Ballot, Ballots, Verdict, Vote, Voter } from './state.js'
-import { viewBallots, voterName, voterOf } from './view.js'
+import { pageOf, viewBallots, voterName, voterOf } from './view.js'
 
-type BallotTurn = Turn<Ballots, BallotCommands>
 type Propose = Extract<BallotCommand, { type: 'ballot.propose' }>
 
 export const ballot: Definition<'ballot', Ballots, BallotCommands> = definePrimitive('ballot', commands, {
@@ -35,7 +43,12 @@ export const ballot: Definition<'ballot', Ballots, BallotCommands> = definePrimi
         (a, b) => a.session - b.session || a.request - b.request,
       )
       // A new page may vote for its user in a ballot that is open already.
-      for (const one of state.open.values()) if (one.count) tellVoters(turn, one)
+      for (const one of state.open.values()) {
+        if (one.count) tellVoters(turn, one)
+        if (one.key.startsWith(prefix)) delete awaitedVoter(turn.machine, one, session)?.absence
+      }
+      // A page that had no session was not told of a ballot's end.
+      if (turn.machine.version >= outlastsSince) turn.changed(voterName(pageOf(turn.machine, session).peerId))
       return null
     },
     'ballot.propose': open,
@@ -48,11 +61,34 @@ export const ballot: Definition<'ballot', Ballots, BallotCommands> = definePrimi
       if (one && voter && !voter.vote) {
         voter.peerId = peerId
         voter.vote = { vote, confidence, rationale }
-        const decision = decideEarly(one.accept, tallyOf(one))
-        if (decision) close(turn, one, decision)
+        delete voter.absence
+        closeIfDecided(turn, one)
       }
       turn.answer(caller, { type: 'ballot.voted' })
       return null
+    },
+    'ballot.follow': (turn, { ballot: id }, caller) => {
+      const [one, verdict] = [turn.state.open.get(id), turn.state.verdicts.get(id)]
+      if (verdict) turn.answer(caller, { type: 'ballot.decided', ...verdict })
+      else if (!one) return refuse('outcome-unknown', 'the room has forgotten the verdict of this ballot: read the key')
+      else if (!one.proposer || one.proposer.user !== userOf(turn.machine, caller.session))
+        return refuse('conflict', 'only its proposer waits for the verdict of a ballot')
+      else Object.assign(one, caller)
+      return null
+    },
+    'ballot.withdraw': (turn, { ballot: id }) => {
+      const one = turn.state.open.get(id)
+      if (one) close(turn, one, 'undecided', 'withdrawn')
+      return { type: 'ballot.done' }
+    },
+    'ballot.leave': (turn, { ballot: id }, { session }) => {
+      const one = turn.state.open.get(id)
+      const voter = one && awaitedVoter(turn.machine, one, session)
+      if (voter && respondersOf(turn, one, voter).every((other) => other === session)) {
+        voter.absence = 'gone'
+        closeIfDecided(turn, one)
+      }
+      return { type: 'ballot.done' }
     },
   },
   claims: ({ responders, open }, session) =>
@@ -61,6 +97,13 @@ export const ballot: Definition<'ballot', Ballots, BallotCommands> = definePrimi
       // These requests have no lease of their own, and last as long as their session.
       .map(({ request }): SessionClaim => ({ session, request, lease: Infinity, answer: null })),
   waitsExpire: true,
+  sessionEnds: (turn, session, isExpired) => {
+    if (turn.machine.version < outlastsSince) return
+    for (const one of turn.state.open.values()) {
+      if (one.proposer && one.session === session) one.session = 0
+      beginAbsence(turn, one, session, isExpired)
+    }
+  },
   ended: (turn, claims) => {
     const { state } = turn
     const isEnded = (one: CommandTarget) => claims.some((claim) => isSame(claim, one))
@@ -72,7 +115,13 @@ export const ballot: Definition<'ballot', Ballots, BallotCommands> = definePrimi
   nextDeadline: (state) => firstDue(state)?.deadline ?? null,
   fire: (turn) => {
     const due = firstDue(turn.state)
-    if (due) close(turn, due.ballot, decide(due.ballot.accept, tallyOf(due.ballot)))
+    if (!due) return
+    const { ballot: one, deadline } = due
+    const voter = one.voters.find(({ absence }) => absence === deadline)
+    if (typeof voter?.absence === 'object') {
+      endAbsence(turn.machine, one, voter, voter.absence)
+      closeIfDecided(turn, one)
+    } else close(turn, one, decide(one.accept, tallyOf(one)))
   },
   view: viewBallots,
   save: ({ responders, open, verdicts }) => {
@@ -108,15 +157,20 @@ function open(turn: BallotTurn, command: Propose, caller: CommandTarget): Failed
   if (state.open.size >= ballotsMax)
     return limitExceeded('ballots', ballotsMax, `${ballotsMax} ballots of the room are open already`)
   const voters = votersOn(state, machine, command)
+  const isNew = machine.version >= outlastsSince
   if (voters.length < Math.max(1, parties)) {
-    const message = `${voters.length} ${count ?? 'peers'} vote on the key ${JSON.stringify(key.slice(0, 100))}, and the ballot needs ${Math.max(1, parties)}`
+    const [who, name] = [count ?? 'peers', JSON.stringify(key.slice(0, 100))]
+    const message = isNew
+      ? `the ballot on the key ${name} has too few ${who} that respond, ${voters.length} of ${parties}: propose it again when more are online`
+      : `${voters.length} ${who} vote on the key ${name}, and the ballot needs ${Math.max(1, parties)}`
     return { type: 'failed', failure: { code: 'conflict', message } }
   }
   const id = turn.token()
   const revision = machine.store.items.get(key)?.revision ?? 0
   const endsAt = timeout === null ? null : machine.clusterTime + timeout
   const one = { id, ...caller, key, value, accept, fence, revision, endsAt, index, voters, ...(count && { count }) }
-  state.open.set(id, one)
+  // A fence ends with its session, so such a ballot could only become void.
+  state.open.set(id, isNew && !fence ? { ...one, proposer: pageOf(machine, caller.session) } : one)
   tellVoters(turn, one)
   return null
 }
@@ -141,14 +195,19 @@ function tellVoters(turn: BallotTurn, one: Ballot): void {
   for (const { peerId } of pages) turn.changed(voterName(peerId))
 }
 
+function closeIfDecided(turn: BallotTurn, one: Ballot): void {
+  const decision = decideEarly(one.accept, tallyOf(one))
+  if (decision) close(turn, one, decision)
+}
+
 /**
  * Ends a ballot with a decision. An accepted value is written by the same entry, unless the key has
  * changed since the ballot opened: the voters never saw that change.
  */
-function close(turn: BallotTurn, one: Ballot, decision: Decision): void {
-  const reason = decision === 'accepted' ? commit(turn, one) : null
-  const verdict = end(turn, one, reason ? 'void' : decision, reason)
-  turn.answer(one, { type: 'ballot.decided', ...verdict })
+function close(turn: BallotTurn, one: Ballot, decision: Decision, why: 'withdrawn' | null = null): void {
+  const obstacle = decision === 'accepted' ? commit(turn, one) : null
+  const verdict = end(turn, one, obstacle ? 'void' : decision, obstacle ?? why)
+  if (one.session !== 0) turn.answer(one, { type: 'ballot.decided', ...verdict })
 }
 
 function commit(turn: BallotTurn, { key, value, fence, revision, session }: Ballot): Verdict['reason'] {
@@ -160,7 +219,7 @@ function commit(turn: BallotTurn, { key, value, fence, revision, session }: Ball
 /** Removes a ballot, and remembers its verdict for the voters. */
 function end(turn: BallotTurn, one: Ballot, outcome: Verdict['outcome'], reason: Verdict['reason']): Verdict {
   const { open, verdicts } = turn.state
-  const votes = one.voters.flatMap(({ vote, ...voter }) => (vote ? [{ ...voter, ...vote }] : []))
+  const votes = one.voters.flatMap(({ vote, absence: _, ...voter }) => (vote ? [{ ...voter, ...vote }] : []))
   const silent = one.voters.flatMap(({ peerId, user, vote }) => (vote ? [] : [(one.count && user) || peerId]))
   const verdict: Verdict = { outcome, reason, votes, silent }
   open.delete(one.id)
@@ -180,15 +239,16 @@ function textOf(verdicts: Ballots['verdicts']): number {
 
 function tallyOf({ voters }: Ballot): Tally {
   const count = (kind: Vote['vote']) => voters.filter(({ vote }) => vote?.vote === kind).length
-  return { voters: voters.length, accept: count('accept'), reject: count('reject'), abstain: count('abstain') }
+  const gone = voters.filter(({ absence }) => absence === 'gone').length
+  return { voters: voters.length, accept: count('accept'), reject: count('reject'), abstain: count('abstain'), gone }
 }
 
 function firstDue({ open }: Ballots): { readonly ballot: Ballot; readonly deadline: Deadline } | null {
   let first: { readonly ballot: Ballot; readonly deadline: Deadline } | null = null
   for (const one of open.values()) {
-    if (one.endsAt === null) continue
-    const deadline = { at: one.endsAt, index: one.index }
-    if (!first || compareDeadlines(deadline, first.deadline) < 0) first = { ballot: one, deadline }
+    const returns = one.voters.flatMap(({ absence }) => (typeof absence === 'object' ? absence : []))
+    for (const deadline of one.endsAt === null ? returns : [{ at: one.endsAt, index: one.index }, ...returns])
+      if (!first || compareDeadlines(deadline, first.deadline) < 0) first = { ballot: one, deadline }
   }
   return first
 }
@@ -225,7 +285,7 @@ function overlongKey(): Failed {
 
 /** Throws on a state that no sequence of commands can produce. */
 function checked(state: Ballots, { sessions }: MachineState): Ballots {
-  const all = [...state.responders, ...state.open.values()]
+  const all = [...state.responders, ...[...state.open.values()].filter((one) => !one.proposer || one.session !== 0)]
   if (all.some(({ session }) => !sessions.has(session)))
     throw new TypeError('a snapshot has a voter or a ballot of an unknown session')
   if ([...state.open.values()].some((one) => decideEarly(one.accept, tallyOf(one))))

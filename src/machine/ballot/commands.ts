@@ -1,6 +1,7 @@
 import * as v from 'valibot'
 import type { CommandOf, Shapes } from '../define.js'
 import { bytes, countsUsers, integer, natural, positive } from '../schema.js'
+import { outlastsSince } from './limits.js'
 
 const vote = {
   vote: v.picklist(['accept', 'reject', 'abstain']),
@@ -17,7 +18,7 @@ export const verdict = {
   outcome: v.picklist(['accepted', 'rejected', 'undecided', 'void']),
   /**
    * What prevented a decision: another write of the key, the end of the fence, a full store, or the
-   * proposer, which has left or withdrawn the ballot. Null: nothing.
+   * proposer, which has withdrawn the ballot. Null: nothing.
    */
   reason: v.nullable(v.picklist(['key-changed', 'fence-lost', 'store-full', 'withdrawn'])),
   /** In the order of the voters. */
@@ -57,6 +58,17 @@ export const commands = {
    * of the kind `verdict` is accepted however many writes of the page are under way.
    */
   'ballot.vote': { since: 3, kind: 'verdict', takes: { ballot: positive, ...vote }, gives: { 'ballot.voted': {} } },
+  /** Waits for the verdict in place of a proposal whose session has ended. It may be sent any number of times. */
+  'ballot.follow': {
+    since: outlastsSince,
+    kind: 'verdict',
+    takes: { ballot: positive },
+    gives: { 'ballot.decided': verdict },
+  },
+  /** Withdraws the ballot if it is open, from any session. */
+  'ballot.withdraw': { since: outlastsSince, kind: 'write', takes: { ballot: positive }, gives: { 'ballot.done': {} } },
+  /** The page was asked, and has left without a vote. */
+  'ballot.leave': { since: outlastsSince, kind: 'write', takes: { ballot: positive }, gives: { 'ballot.done': {} } },
 } as const satisfies Shapes
 
 export type BallotCommands = typeof commands

@@ -4,6 +4,8 @@ export interface Tally {
   readonly accept: number
   readonly reject: number
   readonly abstain: number
+  /** The voters without a vote for which the ballot does not wait. Default: none. */
+  readonly gone?: number
 }
 
 export type Decision = 'accepted' | 'rejected' | 'undecided'
@@ -32,7 +34,7 @@ export function decide(share: number, { voters, accept, reject, abstain }: Tally
  * reject or abstain, or if none comes, and each other case lies between these four.
  */
 export function decideEarly(share: number, tally: Tally): Decision | null {
-  const missing = tally.voters - tally.accept - tally.reject - tally.abstain
+  const missing = tally.voters - tally.accept - tally.reject - tally.abstain - (tally.gone ?? 0)
   const now = decide(share, tally)
   const isFinal = (['accept', 'reject', 'abstain'] as const).every(
     (vote) => decide(share, { ...tally, [vote]: tally[vote] + missing }) === now,

@@ -18,3 +18,5 @@ export const verdictsMax = 64
  * newest verdict is kept whatever its size.
  */
 export const verdictTextMax = 256 * 1024
+/** The first machine version in which a ballot outlasts its proposer's session, and waits for no voter who has gone (S25). */
+export const outlastsSince = 10

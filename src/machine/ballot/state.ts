@@ -1,4 +1,5 @@
 import type { SessionId } from '../command.js'
+import type { Deadline } from '../deadline.js'
 import type { FenceCheck } from '../store/command.js'
 import type { BallotCommand } from './commands.js'
 
@@ -21,9 +22,12 @@ export interface Responder {
 export interface Ballot {
   /** A fencing token, so no history of the room has two ballots with the same id. */
   readonly id: number
-  readonly session: SessionId
-  /** The number of the proposer's command. */
-  readonly request: number
+  /** The session that waits for the verdict; 0 if none does. */
+  session: SessionId
+  /** The number of its command. */
+  request: number
+  /** Set if the ballot outlasts the session of its proposer (S25). */
+  readonly proposer?: { readonly peerId: string; readonly user: string }
   readonly key: string
   readonly value: Uint8Array
   /** The share of the votes that accepts the value. */
@@ -48,6 +52,14 @@ export interface Voter {
   readonly user?: string
   /** Null until the peer has voted. */
   vote: Vote | null
+  /** Set while no page can vote for this voter. `gone`: the ballot does not wait for it any more. */
+  absence?: Absence | 'gone'
+}
+
+/** The deadline for a voter's return. */
+export interface Absence extends Deadline {
+  /** Its page fell silent, and may stand in a dialog that asks for the vote. So a new session counts as a return. */
+  readonly isSilent: boolean
 }
 
 type VoteCommand = Extract<BallotCommand, { type: 'ballot.vote' }>

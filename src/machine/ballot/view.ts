@@ -1,3 +1,4 @@
+import type { SessionId } from '../command.js'
 import { type MachineState, userOf } from '../state.js'
 import type { Ballot, Ballots, Verdict, Voter } from './state.js'
 
@@ -15,6 +16,11 @@ export interface BallotRecord {
 /** The name of a peer's `VoterRecord`, which its page observes. */
 export function voterName(peerId: string): string {
   return `voter ${peerId}`
+}
+
+/** The peer and the user of an open session. */
+export function pageOf(machine: MachineState, session: SessionId): { readonly peerId: string; readonly user: string } {
+  return { peerId: machine.sessions.get(session)?.peerId ?? '', user: userOf(machine, session) }
 }
 
 /** The voter for which this peer votes in the ballot, if there is one. */
@@ -39,8 +45,8 @@ export function viewBallots(
   const id = Number(name.slice('ballot '.length))
   const one = open.get(id)
   if (one) {
-    const proposer = machine.sessions.get(one.session)?.peerId ?? ''
-    return { proposal: { value: one.value, proposer, user: userOf(machine, one.session) }, verdict: null }
+    const { peerId, user } = one.proposer ?? pageOf(machine, one.session)
+    return { proposal: { value: one.value, proposer: peerId, user }, verdict: null }
   }
   const verdict = verdicts.get(id)
   return verdict ? { proposal: null, verdict } : null

@@ -7,6 +7,7 @@ import { compareStrings } from '../../shared/codec.js'
 import { isSameRound, openRound } from '../../shared/round.js'
 import { isSameBytes } from '../../shared/same-bytes.js'
 import type { Failed, OutcomeOf } from '../define.js'
+import { keptRounds } from './capacity.js'
 import type { BarrierCommands, Cast } from './commands.js'
 import { callsMax, recentRounds, roundsBytesMax, roundsMax, withdrawnMax } from './limits.js'
 import { missed } from './missed.js'
@@ -66,7 +67,7 @@ export function answerAgain(
   user: string,
   { call, round }: Cast,
 ): OutcomeOf<BarrierCommands, 'barrier.wait'> | Failed | null {
-  const rounds = barrier?.rounds ?? []
+  const rounds = barrier ? keptRounds(barrier) : []
   const own =
     rounds.find(({ calls }) => calls.flat().includes(call)) ??
     rounds.find((one) => round && isSameRound(one, round) && one.arrived.includes(user))
@@ -101,7 +102,7 @@ export function recordOf(barrier: Barrier, verdict: Verdict): RoundRecord {
 export function keepRound(barrier: Barrier, verdict: Verdict): void {
   const users = new Set<string>()
   let bytes = -bytesOf(verdict.values)
-  barrier.rounds = [recordOf(barrier, verdict), ...(barrier.rounds ?? [])]
+  barrier.rounds = [recordOf(barrier, verdict), ...keptRounds(barrier)]
     .filter(({ arrived }, i) => {
       const before = users.size
       for (const user of arrived) users.add(user)
@@ -136,7 +137,7 @@ export function addRound(turn: BarrierTurn, barrier: Barrier, round: RoundRecord
   return isSame && round.seed !== undefined ? verdictIn(round) : null
 }
 
-/** Of the barriers that have votes and no page, the one whose last vote is the oldest. It gives way in a full room. */
+/** Of the barriers that have votes and no page, the one whose last vote is the oldest. Below `capacitySince` it gives way in a full room. */
 export function longestAbandoned(state: Barriers): Barrier | undefined {
   const lastVote = ({ seats }: Barrier): number => seats.at(-1)?.arrival?.index ?? 0
   return [...state.values()]

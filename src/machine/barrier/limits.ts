@@ -19,7 +19,16 @@ export const stageNameMax = 256
 export const lingeringMax = 256
 /** Most bytes of the encoded values of one phase: four of the largest. Each party gets them all in one answer. */
 export const phaseBytesMax = 256 * 1024
-/** Most barriers without parties whose last phase a room remembers: the usual limit of those in use. */
+/** The first machine version that drops no barrier to make room, and refuses a new call instead (`capacity.ts`). */
+export const capacitySince = 10
+/** Most barriers of a room, with those that no page has open: one for each day of eleven years. */
+export const storedBarriersMax = 4096
+/** Most bytes of the values of those barriers: half of what a server takes as a room's copy by default. */
+export const barrierBytesMax = 4 * 1024 * 1024
+/**
+ * Most barriers without a page that keep their earlier rounds: the usual limit of those in use. Below `capacitySince`,
+ * a room forgets the other ones.
+ */
 export const rememberedMax = 64
 /** Most bytes of the values of those barriers. They are in every snapshot, which a newcomer loads. */
 export const rememberedBytesMax = 1024 * 1024

@@ -46,7 +46,7 @@ export interface Barrier extends BarrierOptions {
   stragglers?: Stragglers
   /** The ids of the calls that were taken back in the open phase. Set with `lasting`, and from the first lasting vote on. */
   withdrawn?: readonly string[]
-  /** Beside `withdrawn`: some of the rounds that have passed, the latest first. */
+  /** Beside `withdrawn`: some of the rounds that have passed, the latest first. Read them with `keptRounds`. */
   rounds?: readonly RoundRecord[]
 }
 

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest'
 import { decodeMachine, encodeMachine } from '../machine.js'
 import { viewOf } from '../registry.js'
 import { AnsweringRoom } from '../test-answers.js'
+import { roomAt } from '../test-script.js'
 import { barrier } from './barrier.js'
 import type { BarrierCommand } from './commands.js'
 import { rememberedBytesMax, rememberedMax } from './limits.js'
@@ -14,11 +15,11 @@ const wait = (name: string, bytes: number, parties = 1): BarrierCommand => {
 it.each([
   [1, rememberedMax],
   [64 * 1024, rememberedBytesMax / (64 * 1024)],
-])('of the barriers whose last value had %i bytes, a room remembers the newest %i', (bytes, kept) => {
-  const room = new AnsweringRoom('ann')
+])('of the barriers whose last value had %i bytes, a room of version 9 remembers the newest %i', (bytes, kept) => {
+  const { script, sessions } = roomAt(9, 'ann')
   const names = Array.from({ length: kept + 3 }, (_, i) => `game ${i}`)
-  for (const name of names) room.send('ann', wait(name, bytes))
-  expect([...barrier.in(room.script.state).keys()]).toEqual(names.slice(3))
+  for (const name of names) script.send(sessions.ann, wait(name, bytes))
+  expect([...barrier.in(script.state).keys()]).toEqual(names.slice(3))
 })
 
 it('[S10] a snapshot keeps the values that wait and those of the last phase, and a view shows only the latter', () => {

@@ -18,6 +18,11 @@ export function bytesOf(values: Verdict['values']): number {
   return (values ?? []).reduce((sum, { value }) => sum + value.length, 0)
 }
 
+/** The bytes of the values of these seats, once a party of this name has given that value. */
+export function bytesWith(machine: MachineState, seats: readonly Seat[], name: string, value: Uint8Array): number {
+  return bytesOf(valuesOf(machine, seats).filter((one) => one.name !== name)) + value.length
+}
+
 /** Null if a party of this name may add the value. Values that wait for the next phase count too. */
 export function refuseValue(
   machine: MachineState,
@@ -32,7 +37,7 @@ export function refuseValue(
       valueBytesMax,
       `a value takes at most ${valueBytesMax} bytes, got ${value.length}`,
     )
-  const total = bytesOf(valuesOf(machine, seats).filter((one) => one.name !== name)) + value.length
+  const total = bytesWith(machine, seats, name, value)
   if (total <= phaseBytesMax) return null
   const message = `the values of a phase take at most ${phaseBytesMax} bytes, and this one would make ${total}`
   return limitExceeded('phaseBytes', phaseBytesMax, message)
@@ -43,7 +48,7 @@ export function isRemembered({ last, count, withdrawn }: Barrier): boolean {
   return Boolean(withdrawn || (last && (count || last.values)))
 }
 
-/** The remembered barriers without parties that exceed the limits. They are those with the oldest tokens. */
+/** The remembered barriers without parties that exceed the limits below `capacitySince`. They are those with the oldest tokens. */
 export function overLimit(state: Barriers): Barrier[] {
   const unused = [...state.values()].filter((one) => one.seats.length === 0 && isRemembered(one))
   let bytes = 0

@@ -22,11 +22,6 @@ export function storeKeysMaxAt(version: number): number {
   return version < largeStoreSince ? storeKeysMax : largeStoreKeysMax
 }
 
-/** Whether these details of a failure name the limit of keys that a later machine version lifts. */
-export function isSmallStoreFull(details: Readonly<Record<string, unknown>> = {}): boolean {
-  return details['limit'] === 'storeKeys' && details['value'] === storeKeysMax
-}
-
 /** The bytes that a key and its value count towards the limits of a room and of a transaction. */
 export function itemSize(key: string, value: Uint8Array): number {
   return key.length * 2 + value.length

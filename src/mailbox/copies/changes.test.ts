@@ -136,6 +136,47 @@ describe('[X11] a room with changes', () => {
     await work(({ set }) => set('city', 'Porto'))
     expect([await holds(password), await holds(second)]).toEqual([false, true])
   })
+
+  it.each(['a key', 'a text'])('drops %s at the first visit after a week, also if people only read', async (what) => {
+    const { visit, holds, network, first, done, traffic } = await largeRoom()
+    const password = photo(20)
+    type Person = Parameters<Parameters<typeof visit>[1]>[0]
+    async function write({ room, set, saved }: Person, value?: Uint8Array): Promise<void> {
+      if (what === 'a key') await (value ? set('password', value) : done(room.store.delete('password')))
+      else {
+        const { doc, loaded } = new ComityProvider(room, 'notes', new Doc())
+        await done(loaded)
+        doc.getMap().set('password', value)
+      }
+      // Another copy can rest on this one.
+      if (value) await set('notes', photo(5_000))
+      await saved()
+    }
+    async function readAfter(days: number, name: string): Promise<number> {
+      for (let day = 0; day < days; day++) await network.advance(86_400_000)
+      return (await traffic(() => visit(name, () => network.advance(10_000)))).up
+    }
+    await visit('ann', (ann) => write(ann, password))
+    await visit('ann', write)
+    expect([await readAfter(6, 'ben'), await holds(password)]).toEqual([0, true])
+    await readAfter(2, 'ben')
+    expect([await holds(password), await holds(first)]).toEqual([false, true])
+    expect([await readAfter(8, 'ben'), await readAfter(0, 'cat')]).toEqual([0, 0])
+  })
+
+  it('a later reader ends a rewrite whose page has closed', async () => {
+    const { visit, enter, holds, network, first, done, storage, until } = await largeRoom()
+    await visit('ann', ({ set }) => Promise.all([set('second', photo(50_000)), set('third', photo(50_000))]))
+    await visit('ann', ({ room }) => done(room.store.delete('photo')))
+    for (let day = 0; day < 8; day++) await network.advance(86_400_000)
+    const { put } = storage.calls
+    const ben = await enter('ben')
+    await until(() => storage.calls.put > put)
+    await ben.crash()
+    expect(await holds(first)).toBe(true)
+    await visit('cat', () => network.advance(10_000))
+    expect(await holds(first)).toBe(false)
+  })
 })
 
 describe('[X11] people in documents of their own', () => {

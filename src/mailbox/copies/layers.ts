@@ -1,9 +1,9 @@
 /** Chooses the bases of the next change, so that a box stays small and deleted content leaves it (X11). */
 import { differenceOf, newBytesOf, noState, piecesIn, type State, sum } from './change.js'
 import type { Layer, Listing } from './listing.js'
-import type { Difference } from './seal.js'
+import type { Change, Difference } from './seal.js'
 
-/** A whole copy is rewritten at the first write after this long, ms: a week. Deleted content stays in it until then. */
+/** A whole copy is rewritten at the first visit or write after this long, ms: a week. Deleted content stays in it until then. */
 const rewriteAfter = 7 * 86_400_000
 /** Up to so many bytes are joined to a person's change. More wait for a copy of their own, since a closing tab cannot send them. */
 const lightBytes = 32_000
@@ -33,13 +33,25 @@ export function chainIn(listing: Listing, had: Iterable<string>): Layer[] {
  * grows as a logarithm. All go when they are old, or hold twice the room.
  */
 export function worthKeeping(chain: readonly Layer[], bytes: number, { copyBytes, now }: Setting): readonly Layer[] {
-  const isOld = Math.abs(now - (chain[0]?.at ?? now)) > rewriteAfter
-  if (isOld || sum(chain.map(({ newBytes }) => newBytes)) > 2 * bytes) return []
+  if (isOld(chain[0]?.at ?? now, now) || sum(chain.map(({ newBytes }) => newBytes)) > 2 * bytes) return []
   const first = chain.findIndex(({ weight }, i) => {
     const all = weightOf(chain.slice(i))
     return all >= 2 * weight && all <= copyBytes
   })
   return first < 0 ? chain : chain.slice(0, first)
+}
+
+/**
+ * Whether the box has a copy of a week, and may have content that its state `last` lacks. Bytes do not tell a deleted
+ * value from an old index, so each difference between its copies counts.
+ */
+export function isOverdue(listing: Listing, last: Layer, now: number): boolean {
+  const changes = [...listing.all.values()].flatMap((one) =>
+    typeof one === 'object' && 'base' in one.sealed ? { id: one.id, ...one.sealed } : [],
+  )
+  const differs = ({ id, stamp, documents, parts }: Change & { id: string }): boolean =>
+    stamp !== last.content.stamp || (id !== (last.bases[0] ?? last).id && documents.length + parts.length > 0)
+  return changes.some(({ at }) => isOld(at, now)) && changes.some(differs)
 }
 
 /** `isTidying`: no work waits for this copy. */
@@ -60,6 +72,10 @@ export function planChange(
   const first = bases.findIndex((_, i) => weightOf(bases.slice(i)) <= spare)
   const joined = first < 0 ? plan : on(bases[first - 1])
   return piecesIn(joined.difference).length > piecesMax ? plan : joined
+}
+
+function isOld(at: number, now: number): boolean {
+  return Math.abs(now - at) > rewriteAfter
 }
 
 function weightOf(layers: readonly Layer[]): number {

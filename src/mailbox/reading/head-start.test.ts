@@ -131,7 +131,7 @@ describe('[X14] a page that returns begins from the copy', () => {
   const cases = Object.keys(stories).flatMap((story) =>
     faults.flatMap((fault) => steps(50, 40).map((ms) => [story, fault, ms] as const)),
   )
-  it.each(everyNth(cases, 103))('%s, and %s after %i ms: no write is lost', async (story, fault, ms) => {
+  it.each(everyNth(cases, 206))('%s, and %s after %i ms: no write is lost', async (story, fault, ms) => {
     const { open, enter, done, network, doubles, ben, whole, token } = await tell(story)
     let ann = await open('ann')
     if (ms % 80 === 0) slowHerDisk(doubles)

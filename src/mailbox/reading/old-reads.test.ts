@@ -43,7 +43,7 @@ describe('[X7] a visit does not go on from an old read of the box', () => {
     let arrive: (() => void) | undefined
     storage.before = (call) => call === 'put' && !arrive && new Promise<void>((resolve) => (arrive = resolve))
     await ben.set('note', 'new')
-    const his = ben.room.locks.acquire('desk')
+    const his = ben.room.locks.acquire('desk').then(({ state }) => state)
     await until(() => arrive)
     const thread = doubles.pages.at(-1)?.thread
     thread?.block()
@@ -52,6 +52,6 @@ describe('[X7] a visit does not go on from an old read of the box', () => {
     arrive?.()
     const hers = await done(ann.room.locks.acquire('desk', { ifAvailable: true }))
     thread?.unblock()
-    expect([hers, (await done(his)).state, await ann.store()]).toEqual([null, 'held', { note: 'new' }])
+    expect([hers, await done(his), await ann.store()]).toEqual([null, 'held', { note: 'new' }])
   })
 })

@@ -17,10 +17,13 @@ export async function answerOfListed(connection: RoomConnection, command: Comman
   const parts = command.type === 'store.transact' ? command.success : [command as { type: string; key: string }]
   const results: object[] = []
   let [revision, existed] = [0, false]
-  for (const { type, key } of parts) {
+  for (const part of parts) {
+    const { type, key } = part
     const found = await connection.call({ type: 'store.entries', prefix: key, consistency: 'local' })
     const record = found.entries.find((entry) => entry.key === key) ?? null
-    revision = found.revision
+    // A comparison with the answer has to succeed if the room has this value, and fail if it has another one.
+    const isTaken = 'value' in part && isSameRecord(part.value, record?.value)
+    if (type !== 'get') revision = record ? record.revision - Number(!isTaken) : found.revision
     existed = record !== null
     results.push(type === 'get' ? { type, record } : type === 'delete' ? { type, existed } : { type: 'set' })
   }

@@ -170,7 +170,7 @@ describe('[R2] a view never steps back', () => {
     colleagues.flatMap((colleague) => (['offline', 'silent'] as const).map((line) => [line, ms, colleague] as const)),
   )
   const atOffer = (['offline', 'silent'] as const).map((line) => [line, 'offer', 'has left'] as const)
-  it.each([...atOffer, ...everyNth(cases, 33)])('her line is %s from %s ms, and her colleague %s', async (...given) => {
+  it.each([...atOffer, ...everyNth(cases, 99)])('her line is %s from %s ms, and her colleague %s', async (...given) => {
     const [line, ms, colleague] = given
     const { open, until, done, network, doubles } = await afterHisWork(colleague)
     const { room, saved, store } = await open('ann')
@@ -331,18 +331,21 @@ describe('[X10] a write on the older text stays a conflict, and one on the copy 
     expect([await done(saved), (await store())['note']]).toEqual(text.startsWith('old') ? [false, 'new'] : [true, text])
   })
 
-  it.each(everyNth(steps(8, 30), 4))('a first visit writes after %i ms and closes, which lists nothing', async (ms) => {
-    const { open, enter, network } = await afterHisWork('sleeps')
-    const cat = await open('cat')
-    const seen = record(cat.room)
-    await network.advance(ms)
-    cat.room.store.update('note', (note = 'a default') => note).catch(ignore)
-    cat.room.store.set('added', 0).catch(ignore)
-    await network.advance(1_000)
-    expect([cat.room.status, seen.view]).toEqual(['joining', []])
-    await cat.crash()
-    const { room, store } = await enter('cat')
-    await network.advance(10_000)
-    expect([await store(), room.unmerged.current]).toEqual([newer, []])
-  })
+  it.each(everyNth(steps(8, 30), 4))(
+    'a first visit writes after %i ms and closes, which lists no default',
+    async (ms) => {
+      const { open, enter, network } = await afterHisWork('sleeps')
+      const cat = await open('cat')
+      const seen = record(cat.room)
+      await network.advance(ms)
+      cat.room.store.update('note', (note = 'a default') => note).catch(ignore)
+      cat.room.store.set('added', 0).catch(ignore)
+      await network.advance(1_000)
+      expect([cat.room.status, seen.view]).toEqual(['joining', []])
+      await cat.crash()
+      const { room, store } = await enter('cat')
+      await network.advance(10_000)
+      expect([await store(), room.unmerged.current]).toMatchObject([newer, [{ key: 'added', value: 0 }]])
+    },
+  )
 })

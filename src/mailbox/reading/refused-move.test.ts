@@ -1,5 +1,6 @@
 /** What a player is told of a move that she has made offline, and that the game refuses at her next visit. */
 import { expect, it } from 'vitest'
+import { everyNth } from '../../../test/thorough.js'
 import type { Room } from '../../index.js'
 import { replicate } from '../../reducer/index.js'
 import { planTrip } from '../test-trip.js'
@@ -20,7 +21,7 @@ const stories = ['opens the app', 'is alone', 'plays with Ben'].flatMap((how) =>
   ),
 )
 
-it.each(stories)('she %s, her line is %s, and Ben %s', async (how, line, ofBen) => {
+it.each(everyNth(stories, 3))('she %s, her line is %s, and Ben %s', async (how, line, ofBen) => {
   const { enter, open, doubles, network, done, until } = await planTrip('/signal', {}, { onWaiting() {} })
   let ann: Awaited<ReturnType<typeof open>> = await enter('ann')
   let game = gameOf(ann.room)

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { Doc } from 'yjs'
+import { everyNth } from '../../../test/thorough.js'
 import { peerOf } from '../../client/entry-peer.js'
 import type { PagePeer } from '../../client/page/peer.js'
 import { serveGuests } from '../../guests/index.js'
@@ -91,13 +92,18 @@ describe('[X2, X3] people who come in turn', () => {
     expect(listed).toEqual([['ann', 'Faro']])
   })
 
-  it.each([
-    ['two newcomers', 'cat', 'dan'],
-    ['a newcomer and a browser that is behind', 'cat', 'ann'],
-    ['the last visitor and a newcomer', 'ben', 'cat'],
-    ['the last visitor and a browser that is behind', 'ann', 'ben'],
-    ['two tabs', 'ann', 'ann'],
-  ])('%s arrive at once, and one gets the seat', async (_, ...names) => {
+  it.each(
+    everyNth(
+      [
+        ['two newcomers', 'cat', 'dan'],
+        ['a newcomer and a browser that is behind', 'cat', 'ann'],
+        ['the last visitor and a newcomer', 'ben', 'cat'],
+        ['the last visitor and a browser that is behind', 'ann', 'ben'],
+        ['two tabs', 'ann', 'ann'],
+      ] as const,
+      2,
+    ),
+  )('%s arrive at once, and one gets the seat', async (_, ...names) => {
     for (const gap of [0, 30, 70]) {
       const { visit, open, done, network } = await planTrip('/signal', { seed: `gap ${gap}` })
       for (const name of ['ann', 'ben']) await visit(name, ({ room }) => done(room.counter('n').add(1)))

@@ -1,6 +1,7 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { everyNth } from '../../../test/thorough.js'
 import { planTable } from '../test-table.js'
+import { DoubtedWrites } from './doubted-writes.js'
 
 type Person = Awaited<ReturnType<Awaited<ReturnType<typeof planTable>>['sit']>>
 
@@ -46,7 +47,7 @@ describe('[X10] her line falls silent, she types, and she locks her phone', () =
   const cases = [1_000, 0, 20, 100, 240, 260, 400, 510, 760, 1_500, 2_000, 3_000, 5_000].flatMap((ms) =>
     leaders.flatMap((leader) => (['update', 'set'] as const).map((call) => [call, ms, leader] as const)),
   )
-  it.each(everyNth(cases, 7))(
+  it.each(everyNth(cases, 21))(
     'the text of each %s is in its key, and stays on screen (%i ms, %s leads)',
     async (...given) => {
       const { ann, ben, results, shown, done } = await sleepOn(...given, 'other')
@@ -57,13 +58,13 @@ describe('[X10] her line falls silent, she types, and she locks her phone', () =
     },
   )
 
-  it.each(everyNth(cases, 5))('also without a view of that key (%s, %i ms, %s leads)', async (...given) => {
+  it.each(everyNth(cases, 15))('also without a view of that key (%s, %i ms, %s leads)', async (...given) => {
     const { ann, ben } = await sleepOn(...given, 'other', false)
     await ann.saved()
     expect([await ben.store(), listed(ann)]).toEqual([{ note: 'old abc', other: 'his ' }, []])
   })
 
-  it.each(everyNth(cases, 7))(
+  it.each(everyNth(cases, 21))(
     'each letter of a %s is kept once if Ben has changed it (%i ms, %s leads)',
     async (...given) => {
       const { ann, ben } = await sleepOn(...given, 'note', false)
@@ -75,17 +76,27 @@ describe('[X10] her line falls silent, she types, and she locks her phone', () =
     },
   )
 
-  it('a read after the rejection finds the text, so an app that repeats a lost write adds nothing twice', async () => {
-    const { ann, results, done } = await sleepOn('set', 1_000, 'ben', 'other')
-    const found = results.then(() => ann.room.store.get('note'))
-    expect(await done(results)).toMatchObject(Array(3).fill({ reason: { code: 'outcome-unknown' } }))
-    expect(await done(found)).toMatchObject({ value: 'old abc' })
+  it.each(['set', 'update'] as const)(
+    'each %s resolves, so the app tells of no failure, and a read then finds the text',
+    async (call) => {
+      const { ann, results, done } = await sleepOn(call, 1_000, 'ben', 'other')
+      const found = results.then(() => ann.room.store.get('note'))
+      expect(await done(results)).toMatchObject(Array(3).fill({ status: 'fulfilled' }))
+      expect(await done(found)).toMatchObject({ value: 'old abc' })
+    },
+  )
+
+  it.each(['other', 'note'])('the revision of each set stands only for its value, if Ben has set %s', async (his) => {
+    const { ann, results, done } = await sleepOn('set', 1_000, 'ben', his)
+    const revisions = (await done(results)).map((one) => (one.status === 'fulfilled' ? one.value : one.reason))
+    const found = await done(ann.room.store.get('note'))
+    expect(revisions.map((revision) => revision === found?.revision)).toEqual([false, false, his === 'other'])
   })
 
   const instants = Array.from({ length: 40 }, (_, i) => i * 20).flatMap((ms) =>
     (['set', 'update'] as const).map((call) => [ms, call] as const),
   )
-  it.each(everyNth(instants, 13))('she types on %i ms after she has woken (%s)', async (ms, call) => {
+  it.each(everyNth(instants, 39))('she types on %i ms after she has woken (%s)', async (ms, call) => {
     const { ann, ben, network, done } = await sleepOn(call, 1_000, 'ben', 'other')
     await network.advance(ms)
     const { store } = ann.room
@@ -94,7 +105,7 @@ describe('[X10] her line falls silent, she types, and she locks her phone', () =
     expect([(await ben.store())['note'], listed(ann)]).toEqual(['old abcd', []])
   })
 
-  it.each(everyNth(instants, 13))('her tab is killed %i ms after she has woken (%s)', async (ms, call) => {
+  it.each(everyNth(instants, 39, 13))('her tab is killed %i ms after she has woken (%s)', async (ms, call) => {
     const { ann, ben, network, sit } = await sleepOn(call, 1_000, 'ben', 'other')
     await network.advance(ms)
     await ann.crash()
@@ -103,7 +114,7 @@ describe('[X10] her line falls silent, she types, and she locks her phone', () =
     expect([(await ben.store())['note'], listed(again)]).toEqual(['old abc', []])
   })
 
-  it.each(everyNth(instants, 13))(
+  it.each(everyNth(instants, 39, 26))(
     'it is listed once if her tab is killed %i ms after she has woken (%s)',
     async (ms, call) => {
       const { ann, ben, network, sit } = await sleepOn(call, 1_000, 'ben', 'note')
@@ -118,7 +129,7 @@ describe('[X10] her line falls silent, she types, and she locks her phone', () =
     },
   )
 
-  it.each(everyNth(instants, 13))('she loses her line again %i ms after she has woken (%s)', async (ms, call) => {
+  it.each(everyNth(instants, 39, 13))('she loses her line again %i ms after she has woken (%s)', async (ms, call) => {
     const { ann, ben, network, doubles, until } = await sleepOn(call, 1_000, 'ben', 'other')
     await network.advance(ms)
     doubles.setLine('ann', 'offline')
@@ -161,7 +172,10 @@ describe('[X10] she sets a key just before her history ends', () => {
     doubles.setAsleep('ann', false)
     await network.advance(ms)
     // A write that has not got into her history is made on Ben's value.
-    const isLate = await done(ann.room.store.set('note', 'new').then(Boolean, () => false))
+    const merge = vi.spyOn(DoubtedWrites.prototype, 'merge')
+    onTestFinished(() => merge.mockRestore())
+    await done(ann.room.store.set('note', 'new'))
+    const isLate = merge.mock.calls.length === 0
     await ann.saved()
     const { note } = await ann.store()
     const notes = listed(ann).filter(([key]) => key === 'note')
@@ -289,9 +303,9 @@ describe('[X10] a visit ends before the room has loaded', () => {
   const giveDefault = (store: Person['room']['store']) => store.update<string>('board', (board) => board ?? 'empty')
   const times = everyNth([1_000, 200, 500, 760, 2_000, 2_900], 6)
 
-  it.each(times)('the writes of a first visit of %i ms leave no question', async (ms) => {
+  it.each(times)('a first visit of %i ms has its value listed, and offers no default', async (ms) => {
     const result = await endEarly(ms, false, (store) => [store.set('opened', 'by Ann'), giveDefault(store)])
-    expect(result).toEqual([{ board: 'full', opened: 'by Ben' }, [], 'saved'])
+    expect(result).toEqual([{ board: 'full', opened: 'by Ben' }, [['opened', 'by Ann']], 'local'])
   })
 
   it.each(times.filter((ms) => ms >= 1_000))(

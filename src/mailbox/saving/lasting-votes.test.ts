@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { isThorough } from '../../../test/thorough.js'
+import { inTurns, isThorough } from '../../../test/thorough.js'
 import { BarrierBrokenError, OutcomeUnknownError, RoomLeftError } from '../../client/errors.js'
 import { mailbox } from '../index.js'
 import { planTable, textOf } from '../test-table.js'
@@ -7,7 +7,7 @@ import { TestStorage } from '../test-trip.js'
 
 const lasting = { lasting: true }
 /** The ms between a move and a fault. A round trip takes 20 ms, and a copy is saved within a second. */
-const instants = isThorough ? [0, 5, 10, 15, 20, 30, 50, 100, 200, 400, 1_000] : [15]
+const instants = inTurns([15], [0, 5, 10, 20, 30, 50, 100, 200, 400, 1_000], 4)
 /** With the first person of the room, who leads it. */
 const cases = (isThorough ? ['ann', 'ben'] : ['ann']).flatMap((first) => instants.map((ms) => [first, ms] as const))
 const first = expect.stringMatching(/^1: (rock, paper|paper, rock) /)
@@ -320,7 +320,7 @@ describe('[S19] a player who never returns', () => {
     expect([await done(hers), ben.moved()]).toEqual([expect.any(BarrierBrokenError), []])
   })
 
-  it('cannot fill the room: the game that was abandoned first gives way', async () => {
+  it('cannot fill the room, and no abandoned game gives way', async () => {
     const { sit, options, network, done } = await planTable(lasting)
     const ann = await sit('ann')
     for (let game = 0; game < 64; game++)
@@ -335,6 +335,6 @@ describe('[S19] a player who never returns', () => {
     await network.settle()
     const views = [0, 1].map((game) => ben.room.barrier(`game ${game}`, options).observe())
     await done(Promise.all(views.map(({ loaded }) => loaded)))
-    expect([ben.moved(), ...views.map(({ current }) => current.parties.length)]).toEqual([['ben'], 0, 1])
+    expect([ben.moved(), ...views.map(({ current }) => current.parties.length)]).toEqual([['ben'], 1, 1])
   })
 })

@@ -16,6 +16,8 @@ export class Marks {
   error: StorageError | undefined
   /** The peers of all marks of other pages that this page has read. */
   readonly peerIds: Set<string> = new Set()
+  /** Never rejects. */
+  readonly firstRead: Promise<void>
   readonly #peer: EntryPeer
   readonly #store: MarkStore
   readonly #changed: () => void
@@ -40,7 +42,7 @@ export class Marks {
     this.#changed = changed
     this.#key = store.claim(this.#lost)
     store.watch(() => void this.read())
-    void this.read()
+    this.firstRead = this.read()
   }
 
   get isRead(): boolean {

@@ -6,6 +6,7 @@ import type { OpenDocument, Updates } from '../../client/documents/documents.js'
 import type { EntryPeer } from '../../client/entry-peer.js'
 import { ComityError } from '../../client/errors.js'
 import { ObservableValue } from '../../client/observable.js'
+import { noMarks } from '../../client/page/stored/mark-store.js'
 import { unseenOf } from '../../client/variables/unseen.js'
 import type { Timer } from '../../shared/instant.js'
 import { type Entry, isOutsideBox, isPending, whyWaiting } from '../../shared/places.js'
@@ -13,7 +14,6 @@ import type { MarkStore } from '../../shared/unsent-marks.js'
 import type { SavingStatus } from '../status.js'
 import { EarlierWork } from './earlier-work.js'
 import { KeeperReceipts } from './keeper-receipts.js'
-import { noMarks } from './mark-store.js'
 import { Marks } from './marks.js'
 
 /** Time between two looks while something is awaited, ms. No event tells that signaling has fallen silent. */
@@ -165,6 +165,7 @@ export class Saving {
     const hasSentAll =
       next.state === 'saved' || (next.state === 'local' && this.#isSent(hasWork) && !this.#whyWaiting())
     if (hasSentAll !== this.hasSentAll.current) this.hasSentAll.set(hasSentAll)
+    if (next.state === 'saved' && current.state !== 'saved') connection.notify({ type: 'saved' })
     if (next.state !== current.state || next.error?.message !== current.error?.message) this.status.set(next)
     if (connection.ended) this.status.end()
   }
@@ -205,24 +206,28 @@ export class Saving {
   }
 
   #keepMark(server: Confirmation | null, hasWork: boolean, isWriting: boolean): void {
-    const { connection, peerId } = this.#peer
+    const { connection, peerId, variables } = this.#peer
+    const { unseen } = variables
     const now = connection.clock.now().monotonic
     this.#inMemorySince = isWriting || this.#hasVolatile ? (this.#inMemorySince ?? now) : undefined
     const isInMemory = now >= (this.#inMemorySince ?? now) + tellTabsAfter
     const isLoaded = server !== null && server.stage !== 'loading'
     this.#history = connection.status?.history ?? this.#history
-    this.#earlier.look(isLoaded && connection.status?.phase === 'ready')
+    for (const { mark, isOrphan } of this.marks.others) if (isOrphan && mark.ownRules) unseen?.takeOver(mark.ownRules)
+    this.#earlier.look(isLoaded && connection.status?.phase === 'ready' && !unseen?.isLoading)
     // In a busy room the page may never cease to send the work of others.
     if (!hasWork && isLoaded && (server.stage === 'confirmed' || !server.obstacle)) {
       this.#hasWorked = this.#hasVolatile = false
       this.#documents.clear()
       this.marks.clear()
+      if (!this.#earlier.isDue) unseen?.noteSaved()
     } else if (this.#hasWorked)
       this.marks.set({
         documents: [...this.#documents],
         peerId,
         history: this.#history,
         ...(isInMemory && { isInMemory }),
+        ...(unseen?.ownRules && { ownRules: unseen.ownRules }),
       })
   }
 

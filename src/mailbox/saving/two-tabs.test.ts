@@ -22,6 +22,13 @@ it('[X8] no tab says local while a call waits in the memory of another', async (
   expect(await done(won)).toBe(true)
   await until(() => states() === 'local,local', 1_000)
 
+  // `recover()` acts for both tabs until signaling returns.
+  network.goOnline('ann')
+  await until(() => states() === 'saved,saved')
+  network.goOffline('ann')
+  await first.set('note', 'Hats')
+  await until(() => states() === 'local,local')
+
   // The mark of a dead tab tells of no waiting call.
   first.room.store.compareAndSet('seat/2', { revision: 0 }, 'ann').catch(() => {})
   await until(() => states() === 'saving,saving', 1_000)

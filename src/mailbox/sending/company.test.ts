@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { Doc } from 'yjs'
+import { isThorough } from '../../../test/thorough.js'
 import { ComityProvider } from '../../yjs/index.js'
 import { planTrip, TestStorage } from '../test-trip.js'
 import { Pace } from './pace.js'
@@ -111,7 +112,7 @@ describe('[X4] pages that are online together', () => {
     expect(await (await nextDay()).store()).toEqual({ city: 'Porto', day: 'Monday' })
   })
 
-  it('an idle room makes no request, and a typist causes a copy every two seconds', async () => {
+  it.runIf(isThorough)('an idle room makes no request, and a typist causes a copy every two seconds', async () => {
     const { ben, storage, network } = await together()
     const before = { ...storage.calls }
     await network.advance(60_000)

@@ -5,7 +5,8 @@ import { boolean, fitting, list, number, object, optional, text } from '../../sh
 import { encodeValue } from '../../shared/value.js'
 import { changedShape, type Difference } from '../copies/seal.js'
 
-const channel = 'comity/mailbox/1'
+/** The channel of all pages with a mailbox. */
+export const channel = 'comity/mailbox/1'
 /** Stands in `documents` for those that are passed. No document has this name, so a page of 0.11.0 refuses the ask. */
 export const passedName = '\0passed'
 

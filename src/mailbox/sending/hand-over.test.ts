@@ -4,6 +4,7 @@ import { join as joinPath } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import * as Y from 'yjs'
 import { freePort } from '../../../scripts/port.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { peerOf } from '../../client/entry-peer.js'
 import { KeeperDirectory } from '../../keeper/keep-directory.js'
 import { defaultDocumentLimits } from '../../keeper/keep-documents.js'
@@ -99,11 +100,16 @@ async function afterTwoVisits() {
   return { listed, handedOver, ben, enter, addKeeper, addOutsideKeeper, expectAllKept }
 }
 
-it.each([
-  ['a newcomer', 'cat'],
-  ['a stale browser', 'ann'],
-  ['the last visitor', 'ben'],
-])('[X12] a new keeper gets the whole box from %s', slow, async (_, name) => {
+it.each(
+  everyNth(
+    [
+      ['a newcomer', 'cat'],
+      ['a stale browser', 'ann'],
+      ['the last visitor', 'ben'],
+    ],
+    3,
+  ),
+)('[X12] a new keeper gets the whole box from %s', slow, async (_, name) => {
   const { listed, handedOver, ben, enter, addKeeper, expectAllKept } = await afterTwoVisits()
   await ben.room.leave()
   const ids = await listed()
@@ -117,10 +123,16 @@ it.each([
   await expectAllKept(4)
 })
 
-it.each([
-  ['a newcomer', 'cat', 'all'],
-  ['a stale browser', 'ann', 'keepers'],
-] as const)('[X12] a keeper in another process gets the whole box from %s', slow, async (_, name, voters) => {
+it.each(
+  everyNth(
+    [
+      ['a newcomer', 'cat', 'all'],
+      ['a stale browser', 'ann', 'keepers'],
+    ] as const,
+    2,
+    1,
+  ),
+)('[X12] a keeper in another process gets the whole box from %s', slow, async (_, name, voters) => {
   const { listed, ben, enter, addOutsideKeeper, expectAllKept } = await afterTwoVisits()
   await ben.room.leave()
   const ids = await listed()
@@ -142,7 +154,7 @@ it('[X12] a page that is open while the server gets its keeper hands the documen
   await expectAllKept(3)
 })
 
-it('[X12] a later visitor finishes a hand-over, and nobody repeats it', slow, async () => {
+it.runIf(isThorough)('[X12] a later visitor finishes a hand-over, and nobody repeats it', slow, async () => {
   const { listed, handedOver, ben, enter, addKeeper, expectAllKept } = await afterTwoVisits()
   await ben.room.leave()
   const [ids, server] = [await listed(), await addKeeper()]

@@ -1,6 +1,7 @@
 /** Keeps a browser's last sealed copies in IndexedDB. A fault only costs a download, so none is reported. */
 import type { CopyCache } from '../../client/page/mailbox.js'
 import { mailboxName } from '../../shared/life.js'
+import { openPageDatabase } from '../../shared/page-database.js'
 
 const storeName = 'copies'
 /** The key of a copy of version 1, which a page of 0.11.0 reads too. */
@@ -14,7 +15,7 @@ export const noCache: CopyCache = { read: async () => [], write: async () => {} 
 /** `room` is the room's local name. */
 export function browserCache(room: string): CopyCache {
   const transact = (mode: IDBTransactionMode, use: (store: IDBObjectStore) => IDBRequest): Promise<unknown> =>
-    open(mailboxName(room))
+    openPageDatabase(mailboxName(room), (created) => created.createObjectStore(storeName))
       .then((database) =>
         new Promise((resolve, reject) => {
           const transaction = database.transaction(storeName, mode, { durability: 'relaxed' })
@@ -43,13 +44,4 @@ function replace(store: IDBObjectStore, copies: ReadonlyMap<string, Uint8Array>)
     for (const [key, bytes] of next) if (key === lastKey || !stored.result.includes(key)) store.put(bytes, key)
   }
   return stored
-}
-
-function open(name: string): Promise<IDBDatabase> {
-  return new Promise((resolve, reject) => {
-    const opening = indexedDB.open(name)
-    opening.onupgradeneeded = () => opening.result.createObjectStore(storeName)
-    opening.onsuccess = () => resolve(opening.result)
-    opening.onerror = reject
-  })
 }

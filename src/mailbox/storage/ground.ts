@@ -1,11 +1,10 @@
 /** Chooses the storage and the cache of a page's mailbox. */
 import type { MailboxGround, MailboxParts } from '../../client/page/mailbox.js'
 import type { MailboxStorage } from '../../shared/mailbox.js'
-import type { MarkStore } from '../../shared/unsent-marks.js'
-import { BrowserMarks, noMarks } from '../saving/mark-store.js'
 import { browserCache, noCache } from './cache.js'
 import { httpStorage } from './http.js'
 import { guarded } from './own-storage.js'
+import { isServerDown } from './server-down.js'
 
 /** `onProgress` gets the bytes of a download from a server. */
 export function groundOf(
@@ -45,10 +44,8 @@ export function groundOf(
   }
 }
 
-/** A room in memory and a process of Node keep no marks. */
-export function marksOf({ platform, joining, localName }: MailboxParts['peer']): MarkStore {
-  const simulated = platform.mailboxGround?.()
-  if (joining.storage === 'memory') return noMarks
-  if (simulated) return simulated.marks?.() ?? noMarks
-  return platform.documentCopies ? new BrowserMarks(localName) : noMarks
+/** Asks whether the page's first signaling server is down (X15). */
+export function serverProbeOf({ platform, joining }: MailboxParts['peer']): () => Promise<boolean> {
+  const [url] = joining.urls
+  return platform.mailboxGround?.().isServerDown ?? (async () => url !== undefined && isServerDown(url))
 }

@@ -22,6 +22,8 @@ const headBytesMax = 2 ** 20
 let keptAlive = 0
 
 export type OnProgress = (received: number, total: number) => void
+/** Gets the bytes that have followed an answer's head so far. */
+export type OnBytes = (bytes: Uint8Array, head: AnswerHead) => void
 
 export interface Answer {
   readonly head: AnswerHead
@@ -33,7 +35,7 @@ export async function post(
   { url, ...login }: Target,
   head: RequestHead,
   copy?: Uint8Array,
-  onProgress?: OnProgress,
+  onProgress?: OnBytes,
 ): Promise<Answer> {
   // The query may have a credential.
   const name = `the mailbox at ${url.split('?')[0]}`
@@ -46,7 +48,8 @@ export async function post(
     clearTimeout(timer)
     timer = setTimeout(abort, silenceMax)
   }
-  const kept = copy && keptAlive + body.length <= keepaliveQuota ? body.length : 0
+  const isLast = head.type === 'put' && (head.to ?? head.bytes) === head.bytes
+  const kept = isLast && keptAlive + body.length <= keepaliveQuota ? body.length : 0
   // `authorize` and `origins` get the same cookies and origin as from the page's WebSocket.
   const init = { method: 'POST', credentials: 'include', referrerPolicy: 'origin', signal: stop.signal } as const
   // Chromium copies an array for an attached debugger, in one long task. A closing page hands its few bytes over directly.
@@ -74,7 +77,7 @@ export async function post(
 }
 
 /** Rejects if the answer is cut short. The page must not take the stored copy for damaged then, and replace it. */
-async function readAnswer(response: Response, onBytes: () => void, onProgress?: OnProgress): Promise<Answer> {
+async function readAnswer(response: Response, onBytes: () => void, onProgress?: OnBytes): Promise<Answer> {
   const reader = response.body?.getReader()
   const next = async (): Promise<Uint8Array | undefined> => {
     const piece = (await reader?.read())?.value
@@ -94,7 +97,7 @@ async function readAnswer(response: Response, onBytes: () => void, onProgress?: 
   for (let piece: Uint8Array | undefined = start.subarray(end + 1); piece; piece = await next()) {
     copy.set(piece, received)
     received += piece.length
-    if (copy.length > 0) onProgress?.(received, copy.length)
+    if (copy.length > 0) onProgress?.(copy.subarray(0, received), head)
   }
   if (received < copy.length) throw new Error(`expected ${copy.length} bytes, got ${received}`)
   return { head, copy: head.bytes === undefined ? undefined : copy }

@@ -27,9 +27,7 @@ export async function askForPass({ url, ...asked }: PassRequest): Promise<PassSt
   try {
     return (await post(targetOf(url), { type: 'pass', ...asked })).head.pass ?? 'unsupported'
   } catch (error) {
-    const { reason, refusal } = error as MailboxError
-    // A server up to 0.14.0 does not know the request.
-    if (reason === 'no-mailbox' || refusal === 'malformed') return 'unsupported'
+    if ((error as MailboxError).reason === 'no-mailbox') return 'unsupported'
     throw error
   }
 }

@@ -1,4 +1,7 @@
-/** A page that votes alone lists its box before a decision (X10). Another page may have gone on without it, and saved a win. */
+/**
+ * A page that votes alone lists its box before a decision, and after it has stood still (X10). Another page may have gone
+ * on without it, and saved its work.
+ */
 import type { MailboxParts } from '../../client/page/mailbox.js'
 import { answerWithin, failingFor } from '../../client/page/waiting/rules.js'
 import type { Box } from '../copies/box.js'
@@ -11,7 +14,7 @@ const lookEvery = 50
 /** A person hears why a decision waits after this long, ms: as long as the start of a visit is silent. */
 export const tellAfter = 2_500
 
-const message = 'this page reads its mailbox before a decision, and the answer is late'
+const message = 'this page reads its mailbox before a decision or after a pause, and the answer is late'
 
 export interface CheckOwner {
   /** `isRunning` has changed, or the page may have stood still. */
@@ -42,6 +45,11 @@ export class BoxCheck {
     this.#owner = owner
   }
 
+  /** True from a pause until the next check or visit. */
+  get hasPaused(): boolean {
+    return this.#hasPaused
+  }
+
   /** The page has stood still or has lacked its box, so its last list is not fresh. */
   paused(): void {
     this.#hasPaused = true
@@ -62,8 +70,12 @@ export class BoxCheck {
     const listedAt = error || lacksLead ? this.#checkedAt : Math.max(this.#checkedAt, readAt)
     if (this.isRunning || this.#failedAt !== null || (!this.#hasPaused && this.#now < listedAt + freshFor)) return
     const { connection, waiting } = this.#parts.peer
-    const tell = (): unknown => this.#owner.isWaiting() && waiting.tell({ reason: 'loading', missing: [], message })
-    const timer = connection.clock.after(tellAfter, tell)
+    const tell = (): void => {
+      if (this.#owner.isWaiting()) waiting.tell({ reason: 'loading', missing: [], message })
+      // A check after a pause begins before any call.
+      else timer = connection.clock.after(lookEvery, tell)
+    }
+    let timer = connection.clock.after(tellAfter, tell)
     const end = (isStale: unknown): void => {
       timer.cancel()
       this.isRunning = this.#hasPaused = false

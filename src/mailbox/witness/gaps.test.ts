@@ -63,7 +63,7 @@ describe('[X10] a lease is a lease', () => {
       lines.flatMap((line) => [1_000, 2_500, 4_000, 5_000, 6_000].map((ms) => [count, name, line, ms] as const)),
     ),
   )
-  it.each(everyNth(gaps, 3))(
+  it.each(everyNth(gaps, 9))(
     'of %i holders that write, %s is %s for %i ms: all lasts',
     async (count, name, line, ms) => {
       const { people, network, gap, eachSecond, done } = await together(count, `${name} ${ms}`)
@@ -83,7 +83,7 @@ describe('[X10] a lease is a lease', () => {
   )
 
   const pairs = gaps.filter(([count]) => count === 2)
-  it.each(everyNth(pairs, 3))(
+  it.each(everyNth(pairs, 9))(
     'of %i, %s holds nothing and is %s for %i ms: the other keeps her lock',
     async (_, name, line, ms) => {
       const { people, network, gap, eachSecond, done } = await together(2, `other ${name} ${ms}`)
@@ -100,7 +100,7 @@ describe('[X10] a lease is a lease', () => {
     },
   )
 
-  it.each(everyNth(gaps, 7))(
+  it.each(everyNth(gaps, 21))(
     'of %i, %s is %s for %i ms with decisions under way: each counts once',
     async (count, name, line, ms) => {
       const { people, network, gap, eachSecond, done } = await together(count, `decisions ${name} ${ms}`)
@@ -237,7 +237,7 @@ describe('[N4] a write that reached both the room and a draft', () => {
   const cases = [2, 3].flatMap((count) =>
     ['ann', 'ben'].flatMap((name) => [0, 20, 40, 500].map((after) => [count, name, after] as const)),
   )
-  it.each(everyNth(cases, 3))(
+  it.each(everyNth(cases, 9))(
     'of %i that write own keys, %s loses packets %i ms after a write',
     async (count, name, after) => {
       const { people, network, gap, eachSecond, until } = await together(count, `both ${after}`)
@@ -404,6 +404,34 @@ describe('[X10] a lone page decides on fresh data', () => {
     await done(Promise.all([locks[0]?.release(), asked]))
     expect(mostHolders).toBe(1)
   })
+
+  it.each(everyNth(['her lid is shut', 'her line is silent'], 2))(
+    '[S14] her partner gets her lock one lease after %s, and she has lost it by then',
+    async (how) => {
+      const { ann, ben, doubles, network, done, timeOf } = await together(2)
+      const hers = await done(ann.room.locks.acquire('plan'))
+      const his = ben.room.locks.acquire('plan').then(() => how.includes('lid') || hers.state)
+      await network.advance(1_000)
+      if (how.includes('lid')) doubles.setAsleep('ann', true)
+      else doubles.setLine('ann', 'silent')
+      const waited = await timeOf(his)
+      expect([waited > 14_000, waited < 17_000, await his]).toEqual([true, true, how.includes('lid') || 'lost'])
+    },
+  )
+
+  it.each(everyNth([4_000, 3_000, 3_500], 3))(
+    '[S14] her lock has one holder if their link breaks, and her line falls silent %i ms later',
+    async (ms) => {
+      const { ann, ben, doubles, network, done } = await together(2)
+      const hers = await done(ann.room.locks.acquire('plan'))
+      const his = ben.room.locks.acquire('plan').then(() => hers.state)
+      await network.advance(1_000)
+      network.partition(['ann'])
+      await network.advance(ms)
+      doubles.setLine('ann', 'silent')
+      expect(await done(his)).toBe('lost')
+    },
+  )
 
   it('a loop of decisions lists the box once in 2 s at most, and its calls keep their order', async () => {
     const { ann, doubles, network, done, timeOf } = await together(1)

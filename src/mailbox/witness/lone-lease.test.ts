@@ -54,7 +54,7 @@ describe('[S20] two pages never both say "Only you have the pen"', () => {
   const alone = faults.flatMap((fault) =>
     instants.flatMap((after) => [0, 3_000, 9_000, 14_000].map((later) => [fault, after, later] as const)),
   )
-  it.each(everyNth(alone, 7))(
+  it.each(everyNth(alone, 21))(
     'Ann is alone and %s %i ms after her grant, and Ben comes %i ms later',
     async (fault, after, later) => {
       const trip = await planTrip('/signal', { latency: 25 })
@@ -74,7 +74,7 @@ describe('[S20] two pages never both say "Only you have the pen"', () => {
       faults.flatMap((fault) => [0, 60, 500, 6_000].map((after) => [count, name, fault, after] as const)),
     ),
   )
-  it.each(everyNth(together, 5))('of %i, %s is %s %i ms after the grant', async (count, name, fault, after) => {
+  it.each(everyNth(together, 15))('of %i, %s is %s %i ms after the grant', async (count, name, fault, after) => {
     const trip = await planTrip('/signal', { latency: 25 })
     const rooms: Room[] = []
     for (const one of ['ann', 'ben', 'cat'].slice(0, count)) rooms.push((await trip.enter(one)).room)

@@ -9,6 +9,8 @@ import type { DraftGate } from './draft-gate.js'
 
 /** Until signaling has been silent for this long, the page's own word counts, ms: the time between two pings, and a pong's. */
 const trustedFor = 7_000
+/** Holds end this much earlier than a restarted server lets another browser go on, ms: a hidden page's timers are late. */
+const lookedWithin = 1_000
 
 export class LoneLease {
   readonly #parts: MailboxParts
@@ -17,6 +19,8 @@ export class LoneLease {
   /** Signaling's next answer is later than this. */
   #askedAt: Instant | undefined
   #isSure = true
+  /** Another browser votes. Its fork counts this page's leases from their last contact, so no pong renews them (S14). */
+  #needsOthers = false
 
   constructor(parts: MailboxParts) {
     this.#parts = parts
@@ -29,18 +33,23 @@ export class LoneLease {
     this.#askedAt ??= this.#parts.peer.connection.clock.now()
   }
 
-  /** Takes the facts of each look of the witness. `isWaking`: the page has stood still, so its list of members is old. */
-  look(facts: WitnessFacts, gate: Pick<DraftGate, 'isClosed' | 'isLifted'>, isWaking: boolean): void {
+  /**
+   * Takes the facts of each look of the witness. `isWaking`: the page has stood still, so its list of members is old.
+   * `downFor`: if its company is only tabs, how long ago the server was found down, ms (X15).
+   */
+  look(facts: WitnessFacts, gate: Pick<DraftGate, 'isClosed' | 'isLifted'>, isWaking: boolean, downFor = 0): void {
     const { clock, leaseClock } = this.#parts.peer.connection
     const now = clock.now()
+    const ago = Math.max(answerWithin, downFor + lookedWithin)
     this.#isSure = facts.state === 'sure'
     if (facts.isAnswered) this.#hearPong()
     else this.#askedAt = now
+    this.#needsOthers = facts.needsOthers
     if (facts.knowsKeeper || gate.isLifted) this.#answered(now)
     else if (facts.needsOthers && facts.state !== 'cut-off') this.#answered(leaseClock.heardAt)
     // A member counts as connected for so long after it has fallen silent.
     else if (facts.hasCompany && this.#isSure && facts.isReady && !isWaking)
-      this.#answered({ monotonic: now.monotonic - answerWithin, wall: now.wall - answerWithin })
+      this.#answered({ monotonic: now.monotonic - ago, wall: now.wall - ago })
     const isInDoubt = gate.isClosed || elapsedAtMost(this.#answeredAt, now) > trustedFor
     leaseClock.witnessedAt = isInDoubt && !facts.needsOthers ? this.#answeredAt : null
   }
@@ -51,7 +60,7 @@ export class LoneLease {
     if (!hasPong) return
     // A peer that has come in a gap may count this page's leases in a fork, which the visit has yet to find.
     const hasStranger = shown.some((id) => !others.some(({ peerId, connected }) => peerId === id && connected))
-    if (this.#isSure || !hasStranger) this.#answered(this.#askedAt)
+    if (!this.#needsOthers && (this.#isSure || !hasStranger)) this.#answered(this.#askedAt)
     this.#askedAt = undefined
   }
 

@@ -72,7 +72,8 @@ export class Outage {
   /** Says why signaling is silent. A box that has answered since then shows that the page is not offline. */
   get error(): MailboxError {
     const { error, readAt } = this.#reader
-    const isOffline = this.#isOffline()
+    const [isOffline, refusal] = [this.#isOffline(), this.#parts.surroundings().refusal]
+    if (refusal && !isOffline) return new MailboxError('unreachable', refusal.message)
     const seen =
       isOffline || error || readAt <= this.#changedAt
         ? 'this page is offline, or no signaling server answers'
@@ -84,7 +85,7 @@ export class Outage {
   get unready(): ComityError | undefined {
     const { reason } = this.#parts.peer.waiting.why
     if (reason === 'loading' || !this.#isLate || this.#parts.peer.connection.status?.phase === 'ready') return undefined
-    return new ComityError('no-quorum', `the room is not ready (${reason})`)
+    return new ComityError('no-quorum', 'the room waits for other members')
   }
 
   get #isLate(): boolean {

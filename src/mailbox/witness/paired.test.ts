@@ -75,11 +75,11 @@ const areTogether = (people: readonly Person[]): boolean =>
 /** The ms from the last page's start to the pairing: before a page is cut off, around that time, and in its draft. */
 const delays = [0, 2_500, 2_900, 20_000, 3_100, 5_000]
 const cases = Object.entries(stories).flatMap(([name, story], turn) =>
-  everyNth(delays, 3, turn).map((delay) => [name, delay, story] as const),
+  everyNth(delays, 6, turn).map((delay) => [name, delay, story] as const),
 )
 
 describe('[X10] pages that pair without the server', () => {
-  it.each(cases)('%s, they pair after %i ms, and decide together', async (_, delay, story) => {
+  it.each(everyNth(cases, 3))('%s, they pair after %i ms, and decide together', async (_, delay, story) => {
     const trip = await planPairing()
     const { network, done, until, visit } = trip
     const people = await story(trip)

@@ -20,6 +20,8 @@ export interface Observation {
   /** The members in other browsers, and those of them that are connected. */
   readonly abroad: readonly MemberRecord[]
   readonly company: readonly MemberRecord[]
+  /** Tabs of other users count as such members (X15). */
+  readonly hasTabs: boolean
   readonly page: Readonly<Record<'isVisible' | 'isWaiting' | 'isHolding' | 'isWanted', boolean>>
   readonly isIdle: boolean
   /** A plain write waits in memory. */
@@ -64,8 +66,8 @@ export function factsOf(seen: Observation): WitnessFacts {
     unheardAt: given.hearsMajority ? given.lostAt : seen.unheardAt,
     isUnsure: Boolean(found.isUnsure),
     hasRead: !seen.awaitsVisit && (box.isRead || isLed),
-    hasCompany: company.length > 0,
-    hasVoters: company.some(votes),
+    hasCompany: company.length > 0 || seen.hasTabs,
+    hasVoters: company.some(votes) || seen.hasTabs,
     followsUnseenTab: seen.isFirstOnline && company.length === 0 && hasUnseenTab,
     followsSoleVoter: voters.length === 1 && voters.every(isShown),
     needsOthers: seen.abroad.some(votes),

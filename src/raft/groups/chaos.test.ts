@@ -25,7 +25,10 @@ class Checker {
   rests = 0
   readonly #wasQuiet = new Set<string>()
 
-  constructor(readonly processes: Processes) {
+  readonly processes: Processes
+
+  constructor(processes: Processes) {
+    this.processes = processes
     processes.onApplied = (process, id, entry) => this.#onApplied(process, id, entry)
   }
 
@@ -163,7 +166,10 @@ class Chaos {
   readonly hasLeases: boolean
   readonly isVoting: boolean
 
-  constructor(readonly seed: number) {
+  readonly seed: number
+
+  constructor(seed: number) {
+    this.seed = seed
     this.random = createRandom(seed, 'groups')
     const options = {
       idleTicks: [0, T, 2 * T][seed % 3] ?? T,

@@ -44,10 +44,12 @@ export class Process {
   /** Number of snapshots, in all lives and groups. */
   installed = 0
 
-  constructor(
-    readonly peerId: PeerId,
-    readonly all: Processes,
-  ) {
+  readonly peerId: PeerId
+  readonly all: Processes
+
+  constructor(peerId: PeerId, all: Processes) {
+    this.peerId = peerId
+    this.all = all
     const { peers, learners = [], groups } = all.options
     const voters = peers.filter((id) => !learners.includes(id))
     for (let id = 1; id <= groups; id++) {
@@ -146,7 +148,10 @@ export class Processes {
   filter: (letter: Letter) => boolean = () => true
   onApplied: ((process: Process, id: GroupId, entry: Entry) => void) | null = null
 
-  constructor(readonly options: ProcessesOptions) {
+  readonly options: ProcessesOptions
+
+  constructor(options: ProcessesOptions) {
+    this.options = options
     for (const peerId of options.peers) this.all.set(peerId, new Process(peerId, this))
   }
 

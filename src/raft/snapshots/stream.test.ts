@@ -469,7 +469,11 @@ class Link {
   follower = receiver()
   installed: Snapshot | null = null
 
-  constructor(readonly leader: Raft) {}
+  readonly leader: Raft
+
+  constructor(leader: Raft) {
+    this.leader = leader
+  }
 
   collect(): void {
     for (const message of drain(this.leader)) if (message.to === 'b') this.pool.push(message)

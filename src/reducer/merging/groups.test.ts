@@ -1,5 +1,7 @@
 /** `online` is the view of one group: what merges, pauses and deletions do with it. And the moment of an action. */
+
 import { describe, expect, it } from 'vitest'
+import { everyNth } from '../../../test/thorough.js'
 import { type ReplicateOptions, replicate } from '../index.js'
 import { apart, type Player, Table } from '../test-pages.js'
 
@@ -35,12 +37,17 @@ async function playRounds(table: Table, players: readonly Player<Party, Step>[],
 }
 
 describe('in a merge', () => {
-  it.each([
-    [0, 0],
-    [3, 0],
-    [1, 1],
-    [2, 3],
-  ])('phone %i, which has played on alone, leaves the others in their round after %i rounds', async (place, rounds) => {
+  it.each(
+    everyNth(
+      [
+        [0, 0],
+        [3, 0],
+        [1, 1],
+        [2, 3],
+      ],
+      2,
+    ),
+  )('phone %i, which has played on alone, leaves the others in their round after %i rounds', async (place, rounds) => {
     const table = new Table(apart)
     const others = [...(await table.seat(four, party))]
     await table.network.advance(7_000)
@@ -72,23 +79,26 @@ describe('in a merge', () => {
     for (const { game } of [ann, ...sleepers]) expect(game.current.round).toBe(10)
   })
 
-  it.each([0, 3])('three idle phones do not undo the rematch of two pages, from place %i on', async (place) => {
-    const table = new Table(apart)
-    const idle = [...(await table.seat([...four, 'eve'], party))]
-    await playRounds(table, idle, 1)
-    const two = idle.splice(place, 2)
-    table.network.partition(two.map(({ room }) => room.user))
-    await table.network.advance(8_000)
-    await table.run(two[0]?.game.delete() ?? Promise.reject())
-    await table.network.advance(1_000)
-    await playRounds(table, two, 10)
-    const { answers } = two[0]?.game.current ?? {}
-    await table.meet()
-    for (const { game, room } of [...idle, ...two]) {
-      expect([game.current.round, game.current.answers, game.dropped]).toEqual([10, answers, []])
-      expect([game.current.online.length, room.unmerged.current]).toEqual([5, []])
-    }
-  })
+  it.each(everyNth([0, 3], 2))(
+    'three idle phones do not undo the rematch of two pages, from place %i on',
+    async (place) => {
+      const table = new Table(apart)
+      const idle = [...(await table.seat([...four, 'eve'], party))]
+      await playRounds(table, idle, 1)
+      const two = idle.splice(place, 2)
+      table.network.partition(two.map(({ room }) => room.user))
+      await table.network.advance(8_000)
+      await table.run(two[0]?.game.delete() ?? Promise.reject())
+      await table.network.advance(1_000)
+      await playRounds(table, two, 10)
+      const { answers } = two[0]?.game.current ?? {}
+      await table.meet()
+      for (const { game, room } of [...idle, ...two]) {
+        expect([game.current.round, game.current.answers, game.dropped]).toEqual([10, answers, []])
+        expect([game.current.online.length, room.unmerged.current]).toEqual([5, []])
+      }
+    },
+  )
 })
 
 describe('a change that reduce refuses', () => {
@@ -105,16 +115,19 @@ describe('a change that reduce refuses', () => {
     expect(ann.game.current.online).toEqual(['ann', 'bob', 'dee'])
   })
 
-  it.each([4_920, 4_960, 5_000, 5_040, 5_080])('also if a pause overtakes it, %i ms after a close', async (ms) => {
-    const table = new Table()
-    const [ann, bob, cy] = await table.seat(['ann', 'bob', 'cy'], party)
-    cy.page.close()
-    await table.network.advance(ms)
-    await table.play(bob, ['pause'])
-    await table.play(bob, ['resume'])
-    await table.network.advance(500)
-    expect(ann.game.current.online).toEqual(['ann', 'bob'])
-  })
+  it.each(everyNth([4_920, 4_960, 5_000, 5_040, 5_080], 2))(
+    'also if a pause overtakes it, %i ms after a close',
+    async (ms) => {
+      const table = new Table()
+      const [ann, bob, cy] = await table.seat(['ann', 'bob', 'cy'], party)
+      cy.page.close()
+      await table.network.advance(ms)
+      await table.play(bob, ['pause'])
+      await table.play(bob, ['resume'])
+      await table.network.advance(500)
+      expect(ann.game.current.online).toEqual(['ann', 'bob'])
+    },
+  )
 })
 
 describe('after delete()', () => {

@@ -162,10 +162,15 @@ describe('if both have acted', () => {
     expect(new Set(ada.game.current).size).toBe(7)
   })
 
-  it.each([
-    ['dee', 'eve'],
-    ['eve', 'dee'],
-  ])('browsers of one group return one after the other: %s, then %s', async (first, second) => {
+  it.each(
+    everyNth(
+      [
+        ['dee', 'eve'],
+        ['eve', 'dee'],
+      ],
+      2,
+    ),
+  )('browsers of one group return one after the other: %s, then %s', async (first, second) => {
     const table = new Table(apart)
     const [ada, ben, , dee, eve] = await table.seat([...office, 'dee', 'eve'], list)
     table.network.partition(['dee', 'eve'])

@@ -1,5 +1,7 @@
 /** Time that a page has shown stays used for the next visitor, who gets the room from the mailbox. */
+
 import { expect, it } from 'vitest'
+import { everyNth } from '../../../test/thorough.js'
 import { planTrip, TestStorage } from '../../mailbox/test-trip.js'
 import { replicate } from '../index.js'
 
@@ -41,7 +43,7 @@ async function begin(browsers: readonly string[]) {
   return { trip, storage, pages, watch, timeOf }
 }
 
-it.each([20_000, 20_500, 21_000, 21_500])(
+it.each(everyNth([20_000, 20_500, 21_000, 21_500], 2))(
   '[X4] a page watches the clock for %i ms and closes, and no later visitor gets that time back',
   async (ms) => {
     const { pages, watch, timeOf } = await begin(['ann'])

@@ -1,12 +1,12 @@
 /** An action that was dispatched before its page knew a game does not outlive the deletion of that game. */
 import { describe, expect, it } from 'vitest'
-import { isThorough } from '../../../test/thorough.js'
+import { inTurns } from '../../../test/thorough.js'
 import { type ReplicateOptions, replicate } from '../index.js'
 import { list, Table, words } from '../test-pages.js'
 
 const users = ['ada', 'ben', 'cy'] as const
 /** Times after the dispatch, ms. A message takes 20. */
-const instants = isThorough ? [0, 10, 20, 30, 40, 50, 60, 70, 80, 100, 120, 160] : [0, 20]
+const instants = inTurns([0, 20], [10, 30, 40, 50, 60, 70, 80, 100, 120, 160], 3)
 
 describe.each(instants)('a first action stays out of the next game if, after %i ms,', (ms) => {
   it.each([[[]], [['rematch']]])('[G9] its page closes, and that game has %j', async (rematch) => {

@@ -7,7 +7,7 @@ import { type Fault, isFault, ReducerError } from '../game/errors.js'
 import { Game } from '../game/game.js'
 import { formatOf } from '../game/seed.js'
 import { Copies } from '../merging/copies.js'
-import { type DeletedList, type Deletion, emptyList, newTo, readList, withList } from '../stored/deleted.js'
+import { type DeletedList, type Deletion, emptyList, listIn, newTo, readList, withList } from '../stored/deleted.js'
 import { headKey, partsWithin, prefixOf, readHead } from '../stored/format.js'
 import { Mirror } from '../stored/mirror.js'
 import { outdatedError, readMirror, touchOf } from '../stored/transactions.js'
@@ -78,8 +78,9 @@ export class Follower<S, A> {
     })
   }
 
+  /** A first visit writes nothing on the box's copy (R4). Its actions wait as those before the load do. */
   get mayWrite(): boolean {
-    return this.isLoaded && !this.view.fault && !this.#port.stop.signal.aborted
+    return this.isLoaded && !this.view.fault && !this.#port.stop.signal.aborted && !this.#port.peer.copy
   }
 
   /** The game in the store. Null before the load, during a fault, and while a merge or a migration is due. */
@@ -103,8 +104,11 @@ export class Follower<S, A> {
         changes.push(change)
         if (!change.last) continue
         const count = changes.length
+        // A first visit may have no worker to ask yet (R4).
+        const copy = isFirst && change.position.revision === 0 ? peer.copy : undefined
         // The list has to be as new as the game that the mirror gets.
-        if (isFirst || change.resync || changes.some((one) => this.#isOtherHead(one))) this.#readList()
+        if (copy) this.list = listIn(copy)
+        else if (isFirst || change.resync || changes.some((one) => this.#isOtherHead(one))) this.#readList()
         if (change.resync && !isFirst) await this.#port.resyncing?.()
         await this.#listRead
         const latest = this.#commit(changes)
@@ -112,7 +116,7 @@ export class Follower<S, A> {
         if (isFirst) {
           // The clock goes on from the game's last action.
           this.view = this.#look()
-          await loading?.()
+          if (!copy) await loading?.()
           await this.#listRead
         }
         this.isLoaded = !stop.signal.aborted

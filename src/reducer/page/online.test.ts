@@ -1,5 +1,7 @@
 /** How soon the option `online` tells of silent pages, in virtual time. */
+
 import { describe, expect, it } from 'vitest'
+import { everyNth } from '../../../test/thorough.js'
 import type { ReplicateOptions } from '../index.js'
 import { type Player, Table } from '../test-pages.js'
 
@@ -28,15 +30,20 @@ async function seat(table: Table, size: number): Promise<Seated[]> {
 }
 
 describe('online', () => {
-  it.each([
-    ['one follower of five', 5, [4]],
-    ['the leader of five', 5, [0]],
-    ['three of five with the leader', 5, [0, 1, 2]],
-    ['three of five without the leader', 5, [2, 3, 4]],
-    ['all but a follower', 5, [0, 1, 2, 3]],
-    ['all but a learner', 4, [0, 1, 2]],
-    ['the leader of two', 2, [0]],
-  ])('tells within 6 s that %s fell silent, and then of their return', async (_which, size, places) => {
+  it.each(
+    everyNth(
+      [
+        ['one follower of five', 5, [4]],
+        ['the leader of five', 5, [0]],
+        ['three of five with the leader', 5, [0, 1, 2]],
+        ['three of five without the leader', 5, [2, 3, 4]],
+        ['all but a follower', 5, [0, 1, 2, 3]],
+        ['all but a learner', 4, [0, 1, 2]],
+        ['the leader of two', 2, [0]],
+      ],
+      2,
+    ),
+  )('tells within 6 s that %s fell silent, and then of their return', async (_which, size, places) => {
     const table = new Table(hurried)
     const players = await seat(table, size)
     const awake = players.filter((_, place) => !places.includes(place))

@@ -1,4 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { everyNth } from '../../../test/thorough.js'
 import type { PagePeer } from '../../client/page/peer.js'
 import { type ActionContext, type ReplicateOptions, replicate } from '../index.js'
 import { list, Table, words } from '../test-pages.js'
@@ -96,7 +97,7 @@ describe('a pending action', () => {
     expect([again.confirmed, room.unsaved.current]).toEqual([['first', 'move'], 0])
   })
 
-  it.each([0, 10, 20, 30, 40, 50])('goes in once if its page crashes after %i ms', async (ms) => {
+  it.each(everyNth([0, 10, 20, 30, 40, 50], 2))('goes in once if its page crashes after %i ms', async (ms) => {
     const table = new Table()
     const sum = { initial: 0, reduce: (all: number, more: number) => all + more }
     const [ada, , cy] = await table.seat(['ada', 'ben', 'cy'], sum)

@@ -2,8 +2,10 @@
  * What a browser saves of a game beside its room: the pending actions of its pages, and the seed of
  * a game that has not begun. They are keys of `localStorage`, whose writes survive a reload at any moment.
  */
+
 import * as v from 'valibot'
 import type { TextStorage } from '../../client/page/platform.js'
+import { base64Of, bytesOfBase64 } from '../../shared/base64.js'
 import { type Action, contentOf, idOf } from '../game/action.js'
 import { isSecret } from '../game/dice.js'
 import { GameError } from '../game/errors.js'
@@ -87,7 +89,7 @@ export class Saved<S, A> {
     const game = one.game ?? view.game.ids[0] ?? null
     const lastDeletion = one.lastDeletion ?? (game === null && isLoaded ? lastDeletionOf(list, engine.name) : undefined)
     const place = { game, position: view.game.position, savedAt: clock.now().wall, history, lastDeletion }
-    const bytes = btoa(Array.from(action.bytes, (byte) => String.fromCharCode(byte)).join(''))
+    const bytes = base64Of(action.bytes)
     try {
       const storage = storageOf(this.#context.peer)
       const key = this.#prefix + idOf(action)
@@ -169,7 +171,7 @@ export class Saved<S, A> {
     return this.#attempt((storage) => {
       const record = v.parse(recordSchema, JSON.parse(storage.getItem(key) ?? ''))
       const { game, position, savedAt, history, lastDeletion, ...stamp } = record
-      const bytes = Uint8Array.from(atob(stamp.bytes), (letter) => letter.charCodeAt(0))
+      const bytes = bytesOfBase64(stamp.bytes)
       const action = { ...stamp, kind: readKind(storedKinds.indexOf(stamp.kind), bytes), bytes }
       contentOf(action)
       return { action, game, sentAt: position, savedAt, history, lastDeletion }

@@ -1,5 +1,7 @@
 /** A deleted game stays deleted. */
+
 import { describe, expect, it, vi } from 'vitest'
+import { everyNth } from '../../../test/thorough.js'
 import { writesOf } from '../../client/entry-peer.js'
 import { replicate } from '../index.js'
 import { apart, list, Table, words } from '../test-pages.js'
@@ -58,10 +60,15 @@ it('the rematches of two groups become one', async () => {
   for (const { game, room } of players) expect([game.current, room.unmerged.current]).toEqual([['a', 'b', 'c'], []])
 })
 
-it.each([
-  ['dee', 'eve'],
-  ['eve', 'dee'],
-])('late browsers add nothing to a rematch, and each action is listed once: %s, then %s', async (first, second) => {
+it.each(
+  everyNth(
+    [
+      ['dee', 'eve'],
+      ['eve', 'dee'],
+    ],
+    2,
+  ),
+)('late browsers add nothing to a rematch, and each action is listed once: %s, then %s', async (first, second) => {
   const table = new Table(apart)
   const [ada, , , dee, eve] = await table.seat(['ada', 'ben', 'cy', 'dee', 'eve'], list)
   table.network.partition(['dee', 'eve'])
@@ -83,7 +90,7 @@ it.each([
   expect(late.room.unmerged.current).toEqual([])
 })
 
-it.each(['ada', 'cy'])(
+it.each(everyNth(['ada', 'cy'], 2))(
   'a deleted game does not return inside another one, if %s has more pages with it',
   async (larger) => {
     const table = new Table(apart)
@@ -112,21 +119,24 @@ it.each(['ada', 'cy'])(
   },
 )
 
-it.each([0, 60, 120, 180, 240, 300])('a crash %i ms into the merge does not bring the game back', async (ms) => {
-  const { table, players } = await split()
-  const [ada, , cy] = players
-  await table.run(cy.game.delete())
-  await table.play(cy, ['rematch'])
-  await table.play(ada, ['second'])
-  const reset = new Promise((resolve) => cy.room.addEventListener('reset', resolve))
-  table.network.heal()
-  await table.run(reset)
-  await table.network.advance(200 + ms)
-  cy.page.crash()
-  await table.open('cy', list)
-  await table.meet()
-  expect([ada.game.current, ada.game.dropped]).toMatchObject([['rematch'], deleted('second')])
-})
+it.each(everyNth([0, 60, 120, 180, 240, 300], 2))(
+  'a crash %i ms into the merge does not bring the game back',
+  async (ms) => {
+    const { table, players } = await split()
+    const [ada, , cy] = players
+    await table.run(cy.game.delete())
+    await table.play(cy, ['rematch'])
+    await table.play(ada, ['second'])
+    const reset = new Promise((resolve) => cy.room.addEventListener('reset', resolve))
+    table.network.heal()
+    await table.run(reset)
+    await table.network.advance(200 + ms)
+    cy.page.crash()
+    await table.open('cy', list)
+    await table.meet()
+    expect([ada.game.current, ada.game.dropped]).toMatchObject([['rematch'], deleted('second')])
+  },
+)
 
 it('a deletion reaches the room through a page that runs only another game', async () => {
   const table = new Table(apart)

@@ -6,10 +6,11 @@
  * names, `room.import()` has therefore restored it since, and a merge must not delete it again.
  */
 import * as v from 'valibot'
+import type { EntryPeer } from '../../client/entry-peer.js'
 import type { ReadOptions, Store } from '../../client/store/store.js'
 import type { Transaction, TransactionOutcome } from '../../client/store/transaction.js'
 import { deletedPrefix } from '../../shared/reducer-copy.js'
-import { encodeValue, type Value } from '../../shared/value.js'
+import { decodeValue, encodeValue, type Value } from '../../shared/value.js'
 import { type Action, idOf, isAccepted, isObserver } from '../game/action.js'
 import type { Game } from '../game/game.js'
 import { nameOf } from '../game/hash.js'
@@ -59,6 +60,12 @@ export function listOf(value: Value, revision = 0): DeletedList {
 export async function readList(store: Store, options: ReadOptions = {}): Promise<DeletedList> {
   const found = await store.get(deletedKey, { whenNoQuorum: 'wait', ...options })
   return found ? listOf(found.value, found.revision) : emptyList
+}
+
+/** The list in the copy of a first visit. */
+export function listIn({ store }: NonNullable<EntryPeer['copy']>): DeletedList {
+  const found = store.get(deletedKey)
+  return found ? listOf(decodeValue(found.value), found.revision) : emptyList
 }
 
 /** True if one of the deleted games had this action. */

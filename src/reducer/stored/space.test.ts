@@ -1,4 +1,5 @@
 import { expect, it, vi } from 'vitest'
+import { isThorough } from '../../../test/thorough.js'
 import type { Room } from '../../index.js'
 import { fillStore } from '../../testing/test-full-store.js'
 import { replicate } from '../index.js'
@@ -28,7 +29,7 @@ it('a game takes three keys after close(), and after a crash once another page h
   expect(await keys()).toHaveLength(3)
 })
 
-it('a game goes on in a store that has no key left', async () => {
+it.runIf(isThorough)('a game goes on in a store that has no key left', async () => {
   const table = new Table()
   const [ada, ben] = await table.seat(['ada', 'ben'], {
     ...list,

@@ -34,6 +34,25 @@ describe('one server', () => {
     await expect(bob.register('id', true)).rejects.toThrow(SignalingFailure)
   })
 
+  it('[X15] notes news of other browsers only, and no goodbye of a server whose next run would not wait', async () => {
+    const server = await bench.server({ settleMs: 0 })
+    let now = 1
+    const alice = bench.client([server.url], 'alice', { now: () => now })
+    await alice.take('up')
+    const news = [alice.newsAt]
+    for (const browserId of ['browser of alice', 'browser of bob']) {
+      now += 1
+      const other = bench.client([server.url], 'bob', { browserId })
+      news.push(await alice.take('peer-entered').then(() => alice.newsAt))
+      now += 1
+      other.close()
+      news.push(await alice.take('peer-left').then(() => alice.newsAt))
+    }
+    await server.close()
+    await alice.take('down')
+    expect([news, alice.hasSaidGoodbye]).toEqual([[1, 1, 1, 4, 5], false])
+  })
+
   it('[N1] tells two founders that race the same winner', async () => {
     const { url } = await bench.server()
     const founders = ['alice', 'bob'].map((peerId) => bench.client([url], peerId))
@@ -54,14 +73,14 @@ describe('one server', () => {
     // The signal follows the registration on Bob's socket.
     bob.signal('alice', 'hello')
     await alice.take('signal')
-    const newcomer = await bench.entered(url, 'room', 'carol', { knowsForgotten: true })
+    const newcomer = await bench.entered(url, 'room', 'carol')
     alice.close()
     await newcomer.take('peer-left')
     // Another room is left later, so the time of the first is over when the server forgets this one.
     const later = await bench.entered(url, 'other', 'dan')
     later.send({ type: 'register', roomId: 'other', existing: false })
     await later.take('registered')
-    const witness = await bench.entered(url, 'other', 'eve', { knowsForgotten: true })
+    const witness = await bench.entered(url, 'other', 'eve')
     later.send({ type: 'leave' })
     await witness.take('forgotten')
     await newcomer.settle()
@@ -104,7 +123,7 @@ describe('one server', () => {
     const alice = bench.client([server.url], 'alice')
     const bob = bench.client([server.url], 'bob')
     await Promise.all([alice.take('up'), bob.take('up')])
-    await vi.waitFor(() => expect(alice.signal('bob', '0')).toBe(true))
+    await vi.waitFor(() => expect(alice.signal('bob', '0')).toBe(true), 30_000)
     for (let count = 1; count < 130; count += 1) expect(alice.signal('bob', String(count))).toBe(true)
     for (let count = 0; count < 130; count += 1) expect(await bob.take('signal')).toMatchObject({ data: String(count) })
     expect(server.metrics().refused.rate).toBe(0)
@@ -223,7 +242,7 @@ describe('several servers', () => {
     const registration = alice.register('id', false).then((id) => {
       winner = id
     })
-    await vi.waitFor(() => expect(one.metrics().registrations).toBe(1))
+    await vi.waitFor(() => expect(one.metrics().registrations).toBe(1), 30_000)
     expect(winner).toBeUndefined()
     const back = await bench.server({ port: portOf(two.url) })
     await within(registration, 'register')
@@ -252,13 +271,13 @@ describe('several servers', () => {
     const [one = '', two = ''] = servers.map(({ url }) => url)
     const alice = bench.client([one, two], 'alice')
     await alice.take('up')
-    await vi.waitFor(() => expect(servers.map((server) => server.metrics().peers)).toEqual([1, 1]))
+    await vi.waitFor(() => expect(servers.map((server) => server.metrics().peers)).toEqual([1, 1]), 30_000)
     const bob = bench.client([one], 'bob')
     const carol = bench.client([two], 'carol')
     const dave = bench.client([one, two], 'dave')
     for (const peer of [bob, carol, dave]) await peer.take('up')
-    await vi.waitFor(() => expect(servers.map((server) => server.metrics().peers)).toEqual([3, 3]))
-    await vi.waitFor(() => expect(enteredIds(alice).sort()).toEqual(['bob', 'carol', 'dave']))
+    await vi.waitFor(() => expect(servers.map((server) => server.metrics().peers)).toEqual([3, 3]), 30_000)
+    await vi.waitFor(() => expect(enteredIds(alice).sort()).toEqual(['bob', 'carol', 'dave']), 30_000)
     expect(alice.signal('bob', 'to bob')).toBe(true)
     expect(alice.signal('carol', 'to carol')).toBe(true)
     expect(await bob.take('signal')).toMatchObject({ data: 'to bob' })

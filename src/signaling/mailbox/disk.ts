@@ -1,6 +1,19 @@
 /** The steps that the directory of mailboxes takes on a disk. A test puts a crash between any two. */
 import { constants } from 'node:fs'
-import { access, mkdir, open, readdir, readFile, rename, rm, stat, statfs, unlink, utimes } from 'node:fs/promises'
+import {
+  access,
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  stat,
+  statfs,
+  unlink,
+  utimes,
+  writeFile,
+} from 'node:fs/promises'
 import { constants as system } from 'node:os'
 
 /** Each rejects with Node's own error. */
@@ -36,16 +49,7 @@ export const nodeDisk: Disk = {
     await mkdir(folder, { recursive: true, mode: 0o700 })
     await access(folder, constants.W_OK)
   },
-  async writeFlushed(file, bytes) {
-    // Before Node 20.10, `writeFile` ignores its option `flush`.
-    const handle = await open(file, 'wx', 0o600)
-    try {
-      await handle.writeFile(bytes)
-      await handle.sync()
-    } finally {
-      await handle.close()
-    }
-  },
+  writeFlushed: (file, bytes) => writeFile(file, bytes, { flag: 'wx', mode: 0o600, flush: true }),
   rename,
   async flushFolder(folder) {
     // Windows cannot flush a folder.
@@ -61,6 +65,6 @@ export const nodeDisk: Disk = {
 /** Whether Node's error says that the disk, or this user's quota of it, is used up. */
 export function isDiskFull(error: unknown): boolean {
   const { code, errno } = error as NodeJS.ErrnoException
-  // Older versions of Node have no name for EDQUOT.
-  return code === 'ENOSPC' || code === 'EDQUOT' || errno === -system.errno.EDQUOT
+  // Node has no name for EDQUOT: its code is "Unknown system error".
+  return code === 'ENOSPC' || errno === -system.errno.EDQUOT
 }

@@ -1,4 +1,4 @@
-/** A server on a disk that is full, and on a Node whose `writeFile` does not know the option `flush`. */
+/** A server on a disk that is full. */
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
@@ -20,15 +20,14 @@ vi.mock('node:fs/promises', async (original) => {
       if (!existsSync(path)) needSpace()
       return real.mkdir(path, options)
     },
-    async writeFile(path: string, bytes: Uint8Array, options: object) {
+    async writeFile(path: string, bytes: Uint8Array, options?: { flush?: boolean }) {
       needSpace()
-      return real.writeFile(path, bytes, { ...options, flush: false })
+      if (options?.flush) disk.flushed.push(path)
+      return real.writeFile(path, bytes, options)
     },
     async open(path: string, flags: string, mode?: number) {
       if (flags !== 'r') needSpace()
-      const handle = await real.open(path, flags, mode)
-      const sync = handle.sync.bind(handle)
-      return Object.assign(handle, { sync: () => sync().then(() => void disk.flushed.push(path)) })
+      return real.open(path, flags, mode)
     },
   }
 })
@@ -42,7 +41,7 @@ beforeEach(() => {
 })
 afterEach(() => bench.dispose())
 
-test('[X5] a copy is flushed on Node 20.9 too', async () => {
+test('[X5] a copy is flushed', async () => {
   const directory = newFolder()
   const { url } = await start({ mailbox: { directory } })
   await put(httpStorage({ url, address: 'trip' }), small)

@@ -84,7 +84,7 @@ describe('[X5] a list that names the copies of its page', () => {
   test('brings none if they are large, also if the store has guessed less, or if one fails', async () => {
     const [served, large] = [new Served(), copyOf('large', listedBytesMax)]
     const expectOnlyIds = async (has: Copy[]): Promise<void> =>
-      expect(await list(served, has)).toEqual({ ids: [a.id, large.id], copyBytes: expect.any(Number) })
+      expect(await list(served, has)).toEqual({ ids: [a.id, large.id], copyBytes: expect.any(Number), resumes: true })
     for (const copy of [a, large]) await served.put('trip', copy)
     expect((await list(served, [a])).bytes).toBe(listedBytesMax)
     await expectOnlyIds([])
@@ -153,7 +153,8 @@ describe('[X5] for any requests', () => {
         expect(put.mock.calls.map(([, id, bytes]) => ({ id, bytes }))).toEqual(refused ? [] : [b])
         for (const name of put.mock.calls.flatMap(([name, , , ids]) => [name, ...ids]))
           expect(name).toMatch(/^[0-9a-f]{64}$/)
-        expect([served.problems, vi.getTimerCount()]).toEqual([[], 0])
+        const faults = served.problems.filter((line) => !line.startsWith('refused a mailbox request'))
+        expect([faults, vi.getTimerCount()]).toEqual([[], 0])
         expect(await served.put('trip', c)).toBe('stored')
       }),
       { numRuns: 200 },
@@ -248,4 +249,10 @@ describe('[X5] limits', () => {
       'requests',
     ])
   })
+})
+
+test('tells the operator of the first refusal at a limit', async () => {
+  const served = new Served({ copyBytes: 1 })
+  expect([await served.put('trip', a), await served.put('trip', b)]).toEqual(['copyBytes', 'copyBytes'])
+  expect(served.problems).toEqual([expect.stringContaining('refused a mailbox request with copyBytes')])
 })

@@ -149,7 +149,7 @@ describe('[X5] access', () => {
     const next = await start(options)
     await expectDenied(clientOf(next, 'trip', 'ben'), 'has removed this user')
     expect(await clientOf(next, 'trip', 'ann').list(box)).toEqual([first.id])
-  }, 30_000)
+  })
 
   test('the password of a URL reaches the hook as that of a WebSocket does, and no error', async () => {
     const expected = `Basic ${Buffer.from('ann:se@same').toString('base64')}`

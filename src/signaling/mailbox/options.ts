@@ -1,12 +1,12 @@
 /** The option `mailbox` of `createSignalingServer`. */
 import type { MailboxStorage } from '../../shared/mailbox.js'
-import type { MailboxLimits } from './limits.js'
+import { completeMailboxLimits, type MailboxLimits } from './limits.js'
 
 /** Has either `directory` or `storage`. */
 export type MailboxOptions = { readonly limits?: MailboxLimits } & (
   | {
       /**
-       * The folder for the copies, which one process uses. Created if missing.
+       * The folder for the copies, which one server at a time uses. Created if missing.
        *
        * It has a folder for each box, and a file for each copy. A box with several copies also has the file `order`.
        * `usage.json` counts how long each box has been unused, so an old backup or a wrong clock expires no box.
@@ -36,6 +36,7 @@ export function checkMailboxOptions(options: MailboxOptions, isShared: boolean):
     throw new TypeError('mailbox: expected either { directory } or { storage }')
   const [unknown] = Object.keys(others)
   if (unknown !== undefined) throw new TypeError(`mailbox.${unknown}: expected only directory, storage and limits`)
+  completeMailboxLimits(limits)
   if (storage === undefined) {
     if (typeof directory !== 'string' || directory === '') throw new TypeError('mailbox.directory: expected a path')
     if (isShared)

@@ -41,6 +41,21 @@ export class Quotas {
     })
   }
 
+  /** Counts the stored pieces of an upload for the day of their address. Returns false if that day has no room for them. */
+  charge(address: string, boxes: number, bytes: number): boolean {
+    const [day, { addressBoxesPerDay, addressBytesPerDay }] = [this.#dayOf(address), this.#limits]
+    if (day.boxes + boxes > addressBoxesPerDay || day.bytes + bytes > addressBytesPerDay) return false
+    day.boxes += boxes
+    day.bytes += bytes
+    return true
+  }
+
+  /** So many bytes of pieces are removed. */
+  refund(address: string, bytes: number): void {
+    const day = this.#dayOf(address)
+    day.bytes = Math.max(0, day.bytes - bytes)
+  }
+
   async #put(address: string, { box, id, bytes, replaces }: Upload): Promise<void> {
     const limits = this.#limits
     const sizes = await this.#store.sizes(box)

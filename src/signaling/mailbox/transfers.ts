@@ -23,6 +23,8 @@ export class Transfers {
   readonly #addresses = new Map<string, Usage>()
   /** Each lets one waiting transfer go on, if its copy fits now. A small copy does not wait behind a large one. */
   readonly #waiting = new Set<() => void>()
+  /** What outlasts its request, the oldest first, by the function that drops it. */
+  readonly #kept = new Map<() => void, { readonly address: string; readonly bytes: number }>()
 
   constructor(limits: Limits) {
     this.#limits = limits
@@ -46,6 +48,7 @@ export class Transfers {
       held = bytes
       for (const usage of usages) usage.bytes += growth
       if (growth < 0) for (const retry of this.#waiting) retry()
+      else if (growth > 0) this.#dropKept(address)
     }
     const end = (): void => {
       if (hasEnded) return
@@ -55,6 +58,31 @@ export class Transfers {
       resize(0)
     }
     return { reserve: (bytes) => this.#whenFree(own, bytes, resize), resize, end }
+  }
+
+  /** Counts bytes that outlast their request. They give way to each transfer: `drop` has to `release` them then. */
+  keep(address: string, bytes: number, drop: () => void): void {
+    this.#kept.set(drop, { address, bytes })
+    this.#dropKept(address)
+  }
+
+  release(drop: () => void): void {
+    this.#kept.delete(drop)
+  }
+
+  /** That address has just taken more memory. */
+  #dropKept(address: string): void {
+    const { transferBytes } = this.#limits
+    const trim = (spare: number, kept: (readonly [() => void, { readonly bytes: number }])[]): void => {
+      let excess = kept.reduce((sum, [, { bytes }]) => sum + bytes, -spare)
+      for (const [drop, { bytes }] of kept) {
+        if (excess > 0) drop()
+        excess -= bytes
+      }
+    }
+    const own = [...this.#kept].filter(([, one]) => one.address === address)
+    trim(transferBytes / 2 - (this.#addresses.get(address)?.bytes ?? 0), own)
+    trim(transferBytes - this.#all.bytes, [...this.#kept])
   }
 
   async #whenFree(own: Usage, bytes: number, take: (bytes: number) => void): Promise<void> {

@@ -47,6 +47,13 @@ describe('servers on Redis', () => {
     return client
   }
 
+  it('[X15] say no goodbye, since another process may go on', async () => {
+    const server = await serve()
+    const alice = await found(server.url)
+    await server.close()
+    expect(await alice.closed).toEqual({ code: 1001, reason: 'the server is closing' })
+  })
+
   it('[N1] close their sockets while Redis is down, and settle as a restarted server when it is back', async () => {
     const [one, two] = [await serve({ settleMs: 15_000 }), await serve({ settleMs: 15_000 })]
     const alice = await found(one.url)

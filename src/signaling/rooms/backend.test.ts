@@ -19,14 +19,27 @@ class TestMember implements BackendMember {
   readonly browserId: string
   readonly inbox = new Inbox<Heard>()
 
+  readonly backend: RoomBackend<TestMember>
+  readonly peerId: string
+  readonly room: string
+  readonly incarnation: number | undefined
+  readonly relays: boolean
+  readonly keeperAddress: string | undefined
+
   constructor(
-    readonly backend: RoomBackend<TestMember>,
-    readonly peerId: string,
-    readonly room: string,
-    readonly incarnation: number | undefined,
-    readonly relays: boolean,
-    readonly keeperAddress: string | undefined,
+    backend: RoomBackend<TestMember>,
+    peerId: string,
+    room: string,
+    incarnation: number | undefined,
+    relays: boolean,
+    keeperAddress: string | undefined,
   ) {
+    this.backend = backend
+    this.peerId = peerId
+    this.room = room
+    this.incarnation = incarnation
+    this.relays = relays
+    this.keeperAddress = keeperAddress
     this.browserId = keeperAddress ? `keeper-${peerId}` : 'browser'
   }
 

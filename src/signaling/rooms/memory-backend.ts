@@ -49,6 +49,11 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
     this.#listener = listener
   }
 
+  /** As in `Rooms`. */
+  isKept(room: string): boolean {
+    return this.#rooms.isKept(room)
+  }
+
   enter(member: M, lastServerId: string | undefined): void {
     if (member.user && !this.#removals.admit(member.room, member.user, member.lifts)) {
       this.#listener.refused(member, 'unauthorized', removedMessage)

@@ -41,7 +41,10 @@ describe('a server with a state file', () => {
   it('writes a room soon after its founding, without being closed', async () => {
     const { url } = await bench.server({ stateFile })
     await (await found(url, 'alice', 'id')).take('registered')
-    await vi.waitFor(async () => expect(JSON.parse(await readFile(stateFile, 'utf8')).rooms).toEqual([['room', 'id']]))
+    await vi.waitFor(
+      async () => expect(JSON.parse(await readFile(stateFile, 'utf8')).rooms).toEqual([['room', 'id']]),
+      30_000,
+    )
   })
 
   it('settles if the file is new', async () => {

@@ -148,7 +148,7 @@ function format({ ids, kept, removed, attendees }: SavedRooms): string {
 }
 
 /** Replaces the whole file or nothing, even if the machine stops meanwhile. */
-async function replaceFile(path: string, text: string): Promise<void> {
+export async function replaceFile(path: string, text: string): Promise<void> {
   const temporary = `${path}.${randomUUID()}.tmp`
   try {
     // Only this user may read the names of rooms. 'x' follows no symlink.

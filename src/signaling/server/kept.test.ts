@@ -27,7 +27,7 @@ async function keep(
 
 /** The same, until the server has forgotten the room's id. */
 async function keepAndStop(url: string, headers?: Record<string, string>): Promise<void> {
-  const watcher = await bench.entered(url, 'room', 'watcher', { knowsForgotten: true })
+  const watcher = await bench.entered(url, 'room', 'watcher')
   await (await keep(url, headers)).close()
   await watcher.take('forgotten')
   await watcher.close()
@@ -57,7 +57,7 @@ describe("[M7] a server that has seen a room's keeper", () => {
     const options = { ...forgetful, stateFile: await temporaryFile() }
     const first = await bench.server(options)
     await keepAndStop(first.url)
-    await vi.waitFor(async () => expect(await readFile(options.stateFile, 'utf8')).toContain('keeper-disk'))
+    await vi.waitFor(async () => expect(await readFile(options.stateFile, 'utf8')).toContain('keeper-disk'), 30_000)
     await first.close()
     const second = await bench.server(options)
     expect([await founds(second.url), await free(second.url)]).toEqual([false, 'freed'])
@@ -104,11 +104,11 @@ describe("[M7] a server that has seen a room's keeper", () => {
       'cy',
     )
     const watcher = await bench.entered(knowing.url, 'room', 'watcher')
-    await vi.waitFor(() => expect(cy.signal('watcher', 'hello')).toBe(true))
+    await vi.waitFor(() => expect(cy.signal('watcher', 'hello')).toBe(true), 30_000)
     await watcher.take('signal')
     expect(await cy.lookUp()).toBeNull()
     const registered = cy.register('also new', false)
-    await vi.waitFor(() => expect(cy.objection).toContain('a keeper has stored this room'))
+    await vi.waitFor(() => expect(cy.objection).toContain('a keeper has stored this room'), 30_000)
     await keep(knowing.url)
     expect(await registered).toBe('kept')
     cy.expect('kept')

@@ -1,5 +1,6 @@
 import { deletedMessage } from '../../shared/keeper.js'
 import type { Authorize, AuthorizeRequest } from '../public.js'
+import { hasStamp, type Logins, noLoginMessage, noStampMessage } from './logins.js'
 import type { SignalingService } from './service.js'
 import { refusedTokenMessage } from './users.js'
 
@@ -18,4 +19,10 @@ export async function admitToMailbox(
   if (!users) return (await authorize(request, room)) === true ? null : refusedTokenMessage
   const verdict = await users.judge(request, room, authorize)
   return typeof verdict === 'string' ? verdict : null
+}
+
+/** The same for a server with `identify`. */
+export async function admitByLogin(logins: Logins, request: AuthorizeRequest, room: string): Promise<string | null> {
+  if (!hasStamp(request.token)) return noStampMessage
+  return (await logins.userAt(request, room)) === null ? noLoginMessage : null
 }

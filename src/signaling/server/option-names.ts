@@ -10,6 +10,7 @@ type Names<Options> = Readonly<Record<keyof Options, true>>
 const ofServer: Names<SignalingServerOptions> = {
   ...{ port: true, host: true, server: true, path: true, origins: true, onRefusedOrigin: true, limits: true },
   ...{ authorize: true, userOf: true, stateFile: true, redis: true, settleMs: true, trustProxy: true, stun: true },
+  ...{ identify: true },
   ...{ iceServers: true, turnSecret: true, relay: true, keep: true, mailbox: true, revocable: true },
 }
 const ofKeep: Names<KeepOptions> = {

@@ -4,6 +4,7 @@
 interface Given {
   readonly revocable?: unknown
   readonly authorize?: unknown
+  readonly identify?: unknown
   readonly keep?: unknown
   readonly redis?: unknown
 }
@@ -18,6 +19,7 @@ export interface WithPassDirectory {
 /** Why `revocable` excludes each of these options. */
 export const revocableConflicts = {
   authorize: "a page has one token, and the room's pass would take its place",
+  identify: 'a room with logins has no link',
   keep: "a member's deletion would leave the keeper's copy",
   redis: 'the other processes would not learn of a new pass',
 } as const
@@ -28,7 +30,7 @@ export const revocableConflicts = {
  */
 export function isRevocable(options: Given, hasOwnStore: boolean): boolean {
   const { revocable } = options
-  const conflict = (['authorize', 'keep', 'redis'] as const).find((name) => options[name] !== undefined)
+  const conflict = (['authorize', 'identify', 'keep', 'redis'] as const).find((name) => options[name] !== undefined)
   if (revocable === undefined) return hasOwnStore && !conflict
   if (typeof revocable !== 'boolean') throw new TypeError(`revocable: expected a boolean, got ${typeof revocable}`)
   if (!revocable) return false

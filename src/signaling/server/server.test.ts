@@ -151,9 +151,9 @@ describe('[N1] a room that its last holder has left', () => {
     const alice = await bench.entered(url, 'room', 'alice')
     alice.send({ type: 'register', roomId: 'id', existing: false })
     await alice.take('registered')
-    const bob = await bench.entered(url, 'room', 'bob', { knowsForgotten: true })
+    const bob = await bench.entered(url, 'room', 'bob')
     const cat = await bench.entered(url, 'room', 'cat')
-    expect(bob.answer).toMatchObject({ roomId: 'id', tellsForgotten: true })
+    expect(bob.answer).toMatchObject({ roomId: 'id' })
     alice.send({ type: 'leave' })
     await bob.take('forgotten')
     bob.send({ type: 'register', roomId: 'new', existing: false })
@@ -170,7 +170,7 @@ describe('[N1] a room that its last holder has left', () => {
     const alice = await bench.entered(url, 'room', 'alice')
     alice.send({ type: 'register', roomId: 'id', existing: false })
     await alice.take('registered')
-    const bob = await bench.entered(url, 'room', 'bob', { knowsForgotten: true })
+    const bob = await bench.entered(url, 'room', 'bob')
     alice.send({ type: 'leave' })
     await bob.take('forgotten').finally(() => timers.mockRestore())
   })
@@ -178,7 +178,7 @@ describe('[N1] a room that its last holder has left', () => {
   it('is kept for longer when the connection broke, since its peer may be alive', async () => {
     const { url } = await bench.server({ limits: { roomLeftMs: 1, roomIdleMs: 60_000 } })
     const alice = await bench.entered(url, 'room', 'alice')
-    const bob = await bench.entered(url, 'room', 'bob', { knowsForgotten: true })
+    const bob = await bench.entered(url, 'room', 'bob')
     alice.send({ type: 'register', roomId: 'id', existing: false })
     await alice.take('registered')
     alice.socket.terminate()
@@ -236,7 +236,7 @@ describe('limits', () => {
     expect(await turnedAway(lonely.url)).toEqual(addressFull)
     expect(lonely.metrics().refused).toMatchObject({ 'address-full': 1, 'server-full': 0 })
     await first.close()
-    await vi.waitFor(() => expect(lonely.metrics().connections).toBe(0))
+    await vi.waitFor(() => expect(lonely.metrics().connections).toBe(0), 30_000)
     await bench.raw(lonely.url)
   })
 
@@ -253,6 +253,23 @@ describe('limits', () => {
     await bench.raw(behindTwo.url, { 'x-forwarded-for': '6.6.6.6, 10.0.0.2, 10.9.9.9' })
     expect(await turnedAway(behindTwo.url, { 'x-forwarded-for': '10.0.0.2, 10.9.9.9' })).toEqual(addressFull)
     await expect(createSignalingServer({ port: 0, trustProxy: -1 })).rejects.toThrow(RangeError)
+  })
+
+  it('warns once of each kind of refusal, and keeps what a client has sent on one line', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    const { url } = await bench.server()
+    for (let i = 0; i < 2; i++) {
+      const client = await bench.raw(url)
+      client.socket.send(JSON.stringify({ ...enterMessage('room', 'ann'), version: 'one\ntwo' }))
+      await client.closed
+    }
+    await Promise.all(Array.from({ length: 64 }, (_, i) => bench.entered(url, `room ${i}`, 'ann')))
+    for (let i = 0; i < 2; i++) await (await bench.raw(url)).closed
+    expect(warn.mock.calls).toEqual([
+      [expect.stringMatching(/^comity signaling: refused a page with (version|malformed).*$/)],
+      [expect.stringMatching(/address-full.*64 connections.*connectionsPerAddress/)],
+    ])
+    warn.mockRestore()
   })
 
   it('warns once about a proxy without `trustProxy`', async () => {

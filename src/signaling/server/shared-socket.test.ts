@@ -98,7 +98,7 @@ it.each([
   raw.send(1, enterMessage('room', 'raw'))
   raw.send(1, { type: 'register', roomId: 'id', existing: false })
   await raw.take('1{"type":"registered"')
-  const bob = await bench.entered(url, 'room', 'bob', { knowsForgotten: true })
+  const bob = await bench.entered(url, 'room', 'bob')
   if (what === 'socket') raw.socket.close(code)
   else raw.socket.send(writeStreamFrame(1, writeControl({ type: 'close', code, reason: '' })))
   await bob.take('peer-left')

@@ -18,7 +18,9 @@ export function isOwnPage(origin: string, headers: IncomingHttpHeaders): boolean
   // nginx's `$host` has no port.
   const own = [hostname, `${hostname}:${port || (protocol === 'https:' ? 443 : 80)}`]
   const [forwarded] = String(headers['x-forwarded-host'] ?? '').split(',')
-  return [headers.host, forwarded].some((host) => host && own.includes(host.trim().toLowerCase()))
+  return [headers.host ?? String(headers[':authority'] ?? ''), forwarded].some(
+    (host) => host && own.includes(host.trim().toLowerCase()),
+  )
 }
 
 /** Whether a request comes over loopback, and no proxy or tunnel says that it has passed the request on. */

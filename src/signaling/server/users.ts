@@ -9,7 +9,7 @@ import type { Connection, Member } from './connection.js'
 /** The user of the server's own keeper. No key of a person is this short. */
 const keeperUser = 'keeper'
 /** The server cuts this much after the stored time, ms, since a timer may fire early by the backend's clock. */
-const timerSlackMs = 20
+export const timerSlackMs = 20
 
 export const refusedTokenMessage = 'the server refused this token for this room'
 
@@ -27,7 +27,7 @@ interface Door {
 }
 
 /** Pages, the state file and Redis get this key in place of the app's id of a user: 22 characters. */
-function keyOf(user: string): string {
+export function keyOf(user: string): string {
   return createHash('sha256').update(user, 'utf16le').digest().toString('base64url', 0, 16)
 }
 

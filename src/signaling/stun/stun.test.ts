@@ -104,7 +104,7 @@ it('has its port on the wildcard address for itself, and frees it', async () => 
   expect(await sourceOfAnswer((await bench.server(options)).stunPort, '127.0.0.1')).toBe('127.0.0.1')
 })
 
-it('names its ICE servers, and renews credentials only for clients that know the message', async () => {
+it('names its ICE servers, and renews credentials', async () => {
   const fixed = { urls: ['turns:127.0.0.2'], username: 'u', credential: 'c' }
   const server = await bench.server({
     stun,
@@ -112,7 +112,6 @@ it('names its ICE servers, and renews credentials only for clients that know the
     turnSecret: 's',
     limits: { turnCredentialMs: 200 },
   })
-  const released = await bench.entered(server.url, 'other', 'old')
   const before = Date.now()
   const client = bench.client([server.url], 'ann')
   await client.take('up')
@@ -127,8 +126,6 @@ it('names its ICE servers, and renews credentials only for clients that know the
   expect(expiresAt).toBeGreaterThanOrEqual(before + 200)
   expect(expiresAt).toBeLessThan(Date.now() + 1_200)
   await expect.poll(() => client.iceServers[2]?.username).not.toBe(username)
-  await released.settle()
-  expect(released.inbox.all.map(({ type }) => type)).toEqual(['entered', 'pong'])
 })
 
 it.each<[SignalingServerOptions, string]>([

@@ -1,4 +1,7 @@
-import type { Command } from '../../machine/command.js'
+import { ballot as ballots } from '../../machine/ballot/ballot.js'
+import { outlastsSince } from '../../machine/ballot/limits.js'
+import type { Command, SessionId } from '../../machine/command.js'
+import { type MachineState, settingsOf, userOf } from '../../machine/state.js'
 import { encodeValue, type Value } from '../../shared/value.js'
 import type { World } from '../doubles/world.js'
 import type { Caller, PassesFence, Step } from './steps.js'
@@ -22,6 +25,10 @@ interface Verdict {
 
 interface Ballot {
   readonly proposer: Caller
+  /** The call that waits for the verdict. Null after the end of its session. */
+  waiter: Caller | null
+  readonly outlasts: boolean
+  readonly index: number
   readonly proposal: Propose
   /** The number by which votes name the ballot. */
   readonly number: number | undefined
@@ -32,37 +39,35 @@ interface Ballot {
   /** Peers, or users if the proposal counts them. */
   readonly voters: ReadonlySet<string>
   readonly votes: (Vote & { readonly voter: string })[]
+  /** The voters without a page that can vote, and until when each is waited for. */
+  readonly away: Map<string, { readonly at: number; readonly index: number; readonly isSilent: boolean }>
+  /** The voters for which the ballot does not wait. */
+  readonly gone: Set<string>
   verdict: Verdict | null
 }
 
 /**
- * A model of ballots. A ballot ends in the first entry after which no missing vote matters, or at
+ * A model of ballots. A ballot ends in the first entry after which no awaited vote matters, or at
  * its time-out. Its verdict follows from each voter's first vote, and only `accepted` sets the key.
  */
 export class BallotChecker {
   readonly #world: World
   readonly #passes: PassesFence
-  readonly #newestNumber: () => number | undefined
-  readonly #userOf: (caller: Caller) => string
+  readonly #machine: MachineState
+  readonly #sessions = new Map<SessionId, { readonly peerId: string; readonly user: string }>()
   readonly #all: Ballot[] = []
   readonly #open = new Set<Ballot>()
   readonly #revisions = new Map<string, number>()
   #responders: (Caller & { readonly prefix: string })[] = []
 
   /**
-   * `passes` judges a fence as it was before the entry. `newestNumber` returns the number of the
-   * ballot that opened last, which no answer contains.
+   * `passes` judges a fence as it was before the entry. `machine` gives what no answer contains: the number of a
+   * ballot, and a verdict for which no call waits.
    */
-  constructor(
-    world: World,
-    passes: PassesFence,
-    newestNumber: () => number | undefined,
-    userOf: (caller: Caller) => string,
-  ) {
-    this.#userOf = userOf
+  constructor(world: World, passes: PassesFence, machine: MachineState) {
     this.#world = world
     this.#passes = passes
-    this.#newestNumber = newestNumber
+    this.#machine = machine
   }
 
   /** The number of ballots that were opened on this value. */
@@ -85,18 +90,78 @@ export class BallotChecker {
 
   applied(step: Step): void {
     const before = [...this.#open]
-    // Time-outs come before the entry's own command (C1).
-    const due = before.filter(({ endsAt }) => endsAt <= step.time).sort((a, b) => a.endsAt - b.endsAt)
-    for (const ballot of due) this.#decide(ballot, step)
+    this.#passTime(step)
+    for (const event of step.sessions) {
+      const { session, peerId } = event
+      if (event.type === 'session.ended') this.#sessionEnded(session, event.reason === 'expired', step)
+      else this.#sessions.set(session, { peerId, user: userOf(this.#machine, session) })
+    }
     if (step.call) this.#called(step.call, step)
     for (const ballot of this.#open) {
-      if (step.answers.get(ballot.proposer.id)?.type === 'ballot.decided')
+      if (ballot.waiter && step.ends(ballot.waiter)) this.#end(ballot, 'undecided', 'withdrawn')
+      else if (this.#given(ballot, step))
         this.#convict(`entry ${step.index} ended a ballot whose missing votes still matter`)
-      if (step.ends(ballot.proposer)) this.#end(ballot, 'undecided', 'withdrawn')
     }
     this.#responders = this.#responders.filter((responder) => !step.ends(responder))
     this.#checkKeys(before, step)
     for (const { key, now } of step.changes) this.#revisions.set(key, now?.revision ?? 0)
+  }
+
+  /** Deadlines come before the entry's own instruction, the earliest first (C1). */
+  #passTime(step: Step): void {
+    const deadlines = [...this.#open].flatMap((ballot) => [
+      { ballot, at: ballot.endsAt, index: ballot.index, voter: null, isSilent: false },
+      ...[...ballot.away].map(([voter, absence]) => ({ ballot, voter, ...absence })),
+    ])
+    const due = deadlines.filter(({ at }) => at <= step.time).sort((a, b) => a.at - b.at || a.index - b.index)
+    for (const { ballot, voter, isSilent } of due) {
+      if (ballot.verdict) continue
+      if (voter === null) this.#decide(ballot, step)
+      else if (isSilent && this.#sessionsOf(ballot, voter).length > 0) ballot.away.delete(voter)
+      else this.#giveUp(ballot, voter, step)
+    }
+  }
+
+  #sessionEnded(session: SessionId, isSilent: boolean, { time, index }: Step): void {
+    for (const ballot of this.#machine.version >= outlastsSince ? this.#open : []) {
+      if (ballot.outlasts && ballot.waiter?.session === session) {
+        ballot.waiter = null
+        this.#world.coverage.hit('ballot outlasts proposer')
+      }
+      const voter = this.#voterOf(ballot, session)
+      const responding = this.#respondersOf(ballot, voter)
+      const able = responding.length > 0 ? responding : this.#sessionsOf(ballot, voter)
+      if (awaitedIn(ballot).includes(voter) && able.every((one) => one === session))
+        ballot.away.set(voter, { at: time + settingsOf(this.#machine).timing.lease, index, isSilent })
+    }
+    this.#sessions.delete(session)
+  }
+
+  #giveUp(ballot: Ballot, voter: string, step: Step): void {
+    this.#world.coverage.hit('ballot voter gone')
+    ballot.away.delete(voter)
+    ballot.gone.add(voter)
+    if (possibleDecisions(ballot).size === 1) this.#decide(ballot, step)
+  }
+
+  #voterOf({ proposal }: Pick<Ballot, 'proposal'>, session: SessionId): string {
+    return this.#sessions.get(session)?.[proposal.count ? 'user' : 'peerId'] ?? ''
+  }
+
+  #sessionsOf(ballot: Ballot, voter: string): SessionId[] {
+    return [...this.#sessions.keys()].filter((session) => this.#voterOf(ballot, session) === voter)
+  }
+
+  #respondersOf(ballot: Ballot, voter: string): SessionId[] {
+    const fitting = this.#responders.filter(({ prefix }) => ballot.proposal.key.startsWith(prefix))
+    return this.#sessionsOf(ballot, voter).filter((session) => fitting.some((one) => one.session === session))
+  }
+
+  /** The verdict that the entry has given. */
+  #given({ waiter, number = 0 }: Ballot, { answers }: Step): Verdict | null {
+    if (!waiter) return ballots.in(this.#machine).verdicts.get(number) ?? null
+    const answer = answers.get(waiter.id)
+    return answer?.type === 'ballot.decided' ? answer : null
   }
 
   #ballotsOn(value: Value): Ballot[] {
@@ -105,43 +170,55 @@ export class BallotChecker {
   }
 
   #called({ caller, command }: NonNullable<Step['call']>, step: Step): void {
-    if (command.type === 'ballot.respond') this.#responders.push({ ...caller, prefix: command.prefix })
-    else if (command.type === 'ballot.propose') this.#proposed(caller, command, step)
-    else if (command.type === 'ballot.vote') {
-      const { peerId } = caller
-      const ballot = [...this.#open].find(({ number }) => number === command.ballot)
-      const voter = ballot?.proposal.count ? this.#userOf(caller) : peerId
-      if (!ballot || !silentIn(ballot).includes(voter)) return
+    const { peerId, session } = caller
+    if (command.type === 'ballot.respond') {
+      this.#responders.push({ ...caller, prefix: command.prefix })
+      for (const ballot of this.#open)
+        if (ballot.proposal.key.startsWith(command.prefix)) awaitAgain(ballot, this.#voterOf(ballot, session))
+    } else if (command.type === 'ballot.propose') this.#proposed(caller, command, step)
+    const ballot = 'ballot' in command && [...this.#open].find(({ number }) => number === command.ballot)
+    if (!ballot) return
+    const voter = this.#voterOf(ballot, session)
+    if (command.type === 'ballot.follow') ballot.waiter = caller
+    else if (command.type === 'ballot.withdraw') this.#end(ballot, 'undecided', 'withdrawn')
+    else if (!silentIn(ballot).includes(voter)) return
+    else if (command.type === 'ballot.leave') {
+      if (this.#respondersOf(ballot, voter).every((one) => one === session)) this.#giveUp(ballot, voter, step)
+    } else if (command.type === 'ballot.vote') {
+      awaitAgain(ballot, voter)
       ballot.votes.push({ peerId, voter, vote: command.vote, rationale: command.rationale })
       if (possibleDecisions(ballot).size === 1) this.#decide(ballot, step)
     }
   }
 
-  #proposed(proposer: Caller, proposal: Propose, { time }: Step): void {
+  #proposed(proposer: Caller, proposal: Propose, { time, index }: Step): void {
     const { key, parties, timeout } = proposal
     const responders = this.#responders.filter(({ prefix }) => key.startsWith(prefix))
-    const voters = new Set(responders.map((one) => (proposal.count ? this.#userOf(one) : one.peerId)))
+    const voters = new Set(responders.map((one) => this.#voterOf({ proposal }, one.session)))
     if (voters.size < new Set(responders.map(({ peerId }) => peerId)).size)
       this.#world.coverage.hit('ballot second tab')
     if (voters.size < parties) this.#convict(`a ballot on ${key} needs ${parties} voters, and has ${voters.size}`)
     const ballot: Ballot = {
       proposer,
       proposal,
-      number: this.#newestNumber(),
+      waiter: proposer,
+      outlasts: this.#machine.version >= outlastsSince && !proposal.fence,
+      index,
+      number: [...ballots.in(this.#machine).open.keys()].at(-1),
       endsAt: time + (timeout ?? Infinity),
       revision: this.#revisions.get(key) ?? 0,
       voters,
       votes: [],
+      away: new Map(),
+      gone: new Set(),
       verdict: null,
     }
     this.#all.push(ballot)
     this.#open.add(ballot)
   }
 
-  #decide(ballot: Ballot, { index, answers }: Step): void {
-    const { key } = ballot.proposal
-    const answer = answers.get(ballot.proposer.id)
-    const given = answer?.type === 'ballot.decided' ? answer : null
+  #decide(ballot: Ballot, step: Step): void {
+    const [{ key }, { index }, given] = [ballot.proposal, step, this.#given(ballot, step)]
     const decision = decisionOf(ballot, 0, 0, 0)
     const reason = decision === 'accepted' ? this.#obstacle(ballot, given?.reason) : null
     const expected = textOf(this.#end(ballot, reason ? 'void' : decision, reason))
@@ -188,6 +265,15 @@ function silentIn({ voters, votes }: Ballot): string[] {
   return [...voters].filter((voter) => !votes.some((one) => one.voter === voter))
 }
 
+function awaitedIn(ballot: Ballot): string[] {
+  return silentIn(ballot).filter((voter) => !ballot.gone.has(voter))
+}
+
+function awaitAgain({ away, gone }: Ballot, voter: string): void {
+  away.delete(voter)
+  gone.delete(voter)
+}
+
 /** The decision if exactly these votes are added. */
 function decisionOf({ proposal, voters, votes }: Ballot, accept: number, reject: number, abstain: number): Decision {
   const accepts = accept + votes.filter(({ vote }) => vote === 'accept').length
@@ -201,9 +287,9 @@ function decisionOf({ proposal, voters, votes }: Ballot, accept: number, reject:
   return (all - rejects) / all <= proposal.accept ? 'rejected' : 'undecided'
 }
 
-/** Tries every way in which the silent voters can vote or stay silent. */
+/** Tries every way in which the awaited voters can vote or stay silent. */
 function possibleDecisions(ballot: Ballot): Set<Decision> {
-  const silent = silentIn(ballot).length
+  const silent = awaitedIn(ballot).length
   const decisions = new Set<Decision>()
   for (let accept = 0; accept <= silent; accept++)
     for (let reject = 0; accept + reject <= silent; reject++)

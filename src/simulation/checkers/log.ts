@@ -1,9 +1,7 @@
-import { ballot } from '../../machine/ballot/ballot.js'
 import type { Command } from '../../machine/command.js'
 import { decodeInstruction } from '../../machine/instruction.js'
 import { applyEntry, createMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
 import type { Applied, Outcome } from '../../machine/outcome.js'
-import { userOf } from '../../machine/state.js'
 import type { Configuration, Entry } from '../../raft/entry.js'
 import { encode } from '../../shared/codec.js'
 import { reducerPrefixOf } from '../../shared/reducer-copy.js'
@@ -25,10 +23,10 @@ import { type PassesFence, StepReader } from './steps.js'
 import type { Territory } from './territory.js'
 
 /**
- * Whole machines are compared at multiples of this index, since encoding one costs as much as fifty
- * entries.
+ * Whole machines are compared after this many entries, since encoding one costs as much as fifty entries. A large
+ * machine costs more, so it waits one entry for each `bytesPerEntry` of its size.
  */
-const compareEvery = 16
+const compareEvery = { min: 16, max: 256, bytesPerEntry: 2_048 } as const
 
 /** One version of a key, from that index on. */
 export interface Version {
@@ -71,6 +69,8 @@ export class LogChecker {
   /** The indexes of the saved states that were forked on the way to this history. They undo a `yield`. */
   #savedAt: readonly number[] = []
   #foundedAt = 0
+  /** The next index at which whole machines are compared. */
+  #compareAt: number = compareEvery.min
   /** The last one that was applied. */
   #configuration: Configuration | null = null
   #roomId: string | null = null
@@ -85,12 +85,7 @@ export class LogChecker {
     const passes: PassesFence = (fence, session) =>
       this.locks.passes(fence.name, fence.token) ||
       [this.barriers, this.elections, this.queues].some((checker) => checker.passes(fence, session))
-    this.ballots = new BallotChecker(
-      world,
-      passes,
-      () => [...ballot.in(this.machine).open.keys()].at(-1),
-      ({ session }) => userOf(this.machine, session),
-    )
+    this.ballots = new BallotChecker(world, passes, this.machine)
     this.locks = new LockChecker(world, this.machine, passes)
     this.#fencedKeys = new FencedKeys(world, this.locks)
   }
@@ -192,7 +187,7 @@ export class LogChecker {
       const terms = `term ${entry.term}, before it was term ${this.termAt(index)}`
       this.#world.convict('state-machine-safety', `${record.self.peerId} applied another entry at ${index}: ${terms}`)
     }
-    if (index % compareEvery === 0) this.#compare(record, index, machine)
+    this.#compare(record, index, machine)
   }
 
   /** Compares the whole machine: at the end of a run, and after a snapshot was installed. */
@@ -263,7 +258,14 @@ export class LogChecker {
     this.#learn(entry, applyEntry(this.machine, entry, Number.MAX_SAFE_INTEGER), hasEnded)
     const { index } = entry
     if (this.#savedAt.includes(index)) this.machine.successor = null
-    if (index % compareEvery === 0) this.#machines.set(index, hashBytes(0, encodeMachine(this.machine)))
+    if (index === this.#compareAt) this.#noteMachine(index)
+  }
+
+  #noteMachine(index: number): void {
+    const bytes = encodeMachine(this.machine)
+    const { min, max, bytesPerEntry } = compareEvery
+    this.#machines.set(index, hashBytes(0, bytes))
+    this.#compareAt = index + Math.min(max, Math.max(min, Math.floor(bytes.length / bytesPerEntry)))
   }
 
   #learn(entry: Entry, applied: Applied, hasEnded: boolean): void {

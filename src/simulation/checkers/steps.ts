@@ -29,6 +29,8 @@ export interface Step {
   readonly changes: readonly TrueChange[]
   /** The entry is a command or the goodbye of a page: what it ends was not lost in a crash. */
   readonly isVoluntary: boolean
+  /** The sessions that the entry has opened or ended, in that order. */
+  readonly sessions: readonly Extract<Applied['events'][number], { type: 'session.opened' | 'session.ended' }>[]
   /** Whether the entry released this request, took it away, or ended its session. */
   ends(request: Caller): boolean
   /** Whether the session is open after the entry. */
@@ -61,7 +63,8 @@ export class StepReader {
     const ends = ({ id, session }: Caller) => ended.has(id) || !isOpen(session)
     const isVoluntary = instruction?.type === 'numbered' || (instruction?.type === 'close' && !instruction.proof)
     const time = Math.floor(entry.time)
-    return { index: entry.index, time, call, answers, recalled, changes, isVoluntary, ends, isOpen }
+    const sessions = applied.events.filter((event) => event.type === 'session.opened' || event.type === 'session.ended')
+    return { index: entry.index, time, sessions, call, answers, recalled, changes, isVoluntary, ends, isOpen }
   }
 
   #callOf(instruction: Instruction | null, outcome: Outcome): Step['call'] {

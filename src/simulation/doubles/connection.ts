@@ -1,6 +1,6 @@
 /** One WebSocket from a page to the server of a `SimInternet`. It has the times of TCP, and none of the client's rules. */
 import type { WebSocketLike } from '../../signaling/client/platform.js'
-import { type ClientMessage, closeCodes, type ServerMessage } from '../../signaling/protocol.js'
+import { type ClientMessage, closeCodes, goodbyeReason, type ServerMessage } from '../../signaling/protocol.js'
 import type { ServerSeat, SimInternet } from './internet.js'
 import type { SimSocket } from './socket.js'
 
@@ -82,9 +82,10 @@ export class SimConnection implements WebSocketLike {
     if (works) this.#internet.leave(seat, code === closeCodes.normal)
   }
 
-  /** The page hears after that many ms that the socket has broken. */
-  breakIn(ms: number): void {
-    this.#socket.page.post(ms, 'socket closes', () => this.#fire('close', { code: broken, reason: '' }))
+  /** The page hears after that many ms that the socket has broken, or that the server has said goodbye. */
+  breakIn(ms: number, isGoodbye = false): void {
+    const event = isGoodbye ? { code: closeCodes.shutdown, reason: goodbyeReason } : { code: broken, reason: '' }
+    this.#socket.page.post(ms, 'socket closes', () => this.#fire('close', event))
   }
 
   /** Called after the internet has changed. */

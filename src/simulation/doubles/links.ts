@@ -93,7 +93,9 @@ export function overSocket(caller: Caller, links: PageLinks, ...opening: Paramet
       const paired = stage.pagesReachedBy(browser).filter(isPaired)
       const shown = [...new Set([...socket.shown, ...paired.map((other) => other.peer.peerId)])]
       const answer = isUp ? ('server' as const) : undefined
-      return { ...links.peers, shown, answer, isUnsure, isAsking, hasPong, cut }
+      const { newsAt = 0, hasSaidGoodbye } = socket.client
+      const goodbye = { newsAt: newsAt + socket.news, hasSaidGoodbye }
+      return { ...links.peers, shown, answer, isUnsure, isAsking, hasPong, cut, ...goodbye }
     },
     registrar: registrar && {
       lookUp: () => socket.ask(() => registrar.lookUp()),

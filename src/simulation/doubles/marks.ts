@@ -47,14 +47,19 @@ export class SimMarks {
           ),
         })),
       readRecords: (prefix) => later(() => [...this.stored].filter(([key]) => key.startsWith(prefix))),
-      write: (changes) =>
-        later(() => {
+      write: (changes, isUrgent) => {
+        const apply = (): void => {
           for (const [key, value] of changes) {
             if (value) this.stored.set(key, value as Mark | true)
             else this.stored.delete(key)
           }
+        }
+        if (isUrgent && !thread.isDead) apply()
+        return later(() => {
+          apply()
           tellOthers()
-        }),
+        })
+      },
       watch: (listener) => void this.#watchers.set(store, () => thread.post(1, 'marks changed', listener)),
       close: () => {
         this.#watchers.delete(store)

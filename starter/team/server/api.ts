@@ -1,15 +1,14 @@
 /** The routes below `/api`, each with its check of the caller. */
 import express, { type Request, Router } from 'express'
 import { adminRoutes } from './admin.ts'
-import { asMember, asOwner, asUser } from './callers.ts'
+import { asMember, asOwner, asReader, asUser } from './callers.ts'
 import { loginRoutes } from './logins.ts'
 import { receivePhoto, sendPhoto, storePhoto } from './photos.ts'
-import { acceptInvitation, addInvitation, documentsOf, endingsOf, peopleOf } from './records.ts'
+import { acceptInvitation, addInvitation, documentsOf, endingsOf, invitedTo, peopleOf } from './records.ts'
 import { Refusal } from './refusals.ts'
 import type { Rooms } from './rooms.ts'
 import { origin } from './settings.ts'
 import type { Account, Sharing } from './shapes.ts'
-import { isValidSignature } from './signatures.ts'
 
 export function createApi(rooms: Rooms): Router {
   const api = Router()
@@ -42,11 +41,21 @@ export function createApi(rooms: Rooms): Router {
   })
 
   api.get('/documents/:id/sharing', async (request, response) => {
-    const { id, ticket, owner, caller } = await asMember(request)
-    response.json({ people: peopleOf(id), ticket: caller === owner ? ticket : null } satisfies Sharing)
+    const record = await asMember(request)
+    const isOwner = record.caller === record.owner
+    // The owner still sees a member whose removal has failed, and can repeat it.
+    const people = peopleOf(record.id).filter(
+      ({ id, isBarred }) => !isBarred || (isOwner && !rooms.isRemoving(record, id)),
+    )
+    response.json({ people, ticket: isOwner ? record.ticket : null } satisfies Sharing)
   })
   api.post('/documents/:id/invitations', async (request, response) => {
     response.json({ code: addInvitation((await asOwner(request)).id) })
+  })
+  api.post('/memberships/check', express.json(), async (request, response) => {
+    const user = await asUser(request)
+    if (!invitedTo(String(request.body?.code), user.id)) throw new Refusal('no-invitation')
+    response.json({})
   })
   api.post('/memberships', express.json(), async (request, response) => {
     const user = await asUser(request)
@@ -80,10 +89,11 @@ export function createApi(rooms: Rooms): Router {
     response.json({ id })
   })
   api.get('/documents/:id/photos/:photo', async (request, response) => {
-    const { signature } = request.query
-    if (typeof signature !== 'string') await asMember(request)
-    else if (!isValidSignature(request.params.id, signature)) throw new Refusal('ended-signature')
-    await sendPhoto(request.params.id, request.params.photo, response)
+    const record = await asReader(request)
+    const { photo } = request.params
+    // A photo that is taken out keeps its file, since a restored backup may list it again.
+    if (!(await rooms.hasPhoto(record, photo.replace(/_small$/, '')))) throw new Refusal('not-found')
+    await sendPhoto(record.id, photo, response)
   })
   return api.use((_request, _response, next) => next(new Refusal('not-found')))
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { Refusal } from './refusals.ts'
 import { dataFolder } from './settings.ts'
-import type { Entry, ListedUser, Person } from './shapes.ts'
+import type { EndedLogin, Entry, ListedUser, Member, Person } from './shapes.ts'
 
 export interface DocumentRecord extends Entry {
   /** The signaling server knows a private room by two addresses: one for members, and one for guests. */
@@ -111,6 +111,13 @@ export function allUsers(): ListedUser[] {
   ).map(({ banned, ...user }) => ({ ...user, isSuspended: Boolean(banned) }))
 }
 
+/** `since` is the start of the ended login, ms since 1970. */
+export function causeOfEnd(user: string, since: number): EndedLogin['cause'] {
+  if (all('SELECT 1 FROM user WHERE id = ? AND banned', user).length > 0) return 'suspension'
+  const passwords = all<{ updatedAt: string }>('SELECT updatedAt FROM account WHERE userId = ?', user)
+  return passwords.some(({ updatedAt }) => Date.parse(updatedAt) > since) ? 'password' : 'expiry'
+}
+
 function addMember(document: string, user: string): void {
   run('INSERT OR REPLACE INTO members (document, user) VALUES (?, ?)', document, user)
   run('DELETE FROM endings WHERE user = ? AND document = ?', user, document)
@@ -121,11 +128,12 @@ export function isMember(document: string, user: string): boolean {
 }
 
 /** Includes barred members, so that the owner can repeat a removal that has failed. */
-export function peopleOf(document: string): Person[] {
-  return all(
-    'SELECT id, name, email FROM members JOIN user ON id = members.user WHERE document = ? ORDER BY members.rowid',
+export function peopleOf(document: string): Member[] {
+  return all<Person & { banned: number | null; isBarred: number }>(
+    `SELECT id, name, email, banned, isBarred FROM members JOIN user ON id = members.user
+     WHERE document = ? ORDER BY members.rowid`,
     document,
-  )
+  ).map(({ banned, isBarred, ...person }) => ({ ...person, isSuspended: Boolean(banned), isBarred: Boolean(isBarred) }))
 }
 
 /** Keeps a member out. The document's open invitations end too, since that person may have seen one. */

@@ -11,7 +11,7 @@ const refusals = {
   'no-access': [403, 'You have no access to this document.'],
   'not-owner': [403, 'Only the owner of this document can do that.'],
   'not-admin': [403, 'Only the administrator can do that.'],
-  'no-invitation': [403, 'Ask a colleague for a new invitation link. Each works once, within a week.'],
+  'no-invitation': [403, 'This invitation is used or has ended. Ask a colleague for a new link.'],
   'bad-setup-code': [403, 'The first account needs the setup code that the server has printed at its start.'],
   'other-origin': [403, "This page is not at the server's ORIGIN."],
   'ended-signature': [403, 'This link has ended.'],

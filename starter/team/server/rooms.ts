@@ -37,12 +37,16 @@ export interface Rooms {
   rename(record: DocumentRecord, title: string): Promise<void>
   /** Resolves when the stored document lists the photo. The uploading page may have closed that document by now. */
   addPhoto(record: DocumentRecord, photo: string): Promise<void>
+  /** Whether the stored document lists the photo now. Refuses with `room-waits` if its room does not open. */
+  hasPhoto(record: DocumentRecord, photo: string): Promise<boolean>
   /** Deletes a document for good, with its room and its photos. */
   erase(record: DocumentRecord): Promise<void>
   /** Cuts off all pages of a user whose logins have ended, in about 4 s. A page with a newer login joins again. */
   cutOff(user: string): Promise<void>
   /** Resolves after about 4 s, when the user's pages are cut off. */
   remove(record: DocumentRecord, user: string): Promise<void>
+  /** Whether such a call is under way. */
+  isRemoving(record: DocumentRecord, user: string): boolean
   /** Makes the view-only link, unless there is one. Refuses with `room-waits` without a majority. */
   startLink(record: DocumentRecord): Promise<void>
   /** Ends the view-only link, and cuts its guests off. */
@@ -79,6 +83,7 @@ export async function openRooms(http: Server): Promise<Rooms> {
   })
   const withRoom = <T>(address: string, work: (served: ServedRoom) => T | Promise<T>, create = false): Promise<T> =>
     server.withRoom(address, work, { create, signal: AbortSignal.timeout(majorityMs) })
+  const removals = new Set<string>()
 
   async function erase({ id, address }: { id: string; address: string }): Promise<void> {
     beginDeletion(id)
@@ -121,6 +126,13 @@ export async function openRooms(http: Server): Promise<Rooms> {
         doc.getArray('photos').push([photo])
         await flush()
       }),
+    hasPhoto: ({ address }, photo) =>
+      withRoom(address, async ({ document }) => {
+        const { doc } = await document<Doc>('content')
+        return doc.getArray('photos').toArray().includes(photo)
+      }).catch((cause) => {
+        throw new Refusal('room-waits', { cause })
+      }),
     erase,
     async cutOff(user) {
       await Promise.all(documentsOf(user).map(({ address }) => server.removeUser(address, user)))
@@ -128,9 +140,11 @@ export async function openRooms(http: Server): Promise<Rooms> {
     async remove({ id, address }, user) {
       // `authorize` has to refuse the user before the cut, or the user's page would come back.
       barMember(id, user)
-      await server.removeUser(address, user)
+      removals.add(`${id} ${user}`)
+      await server.removeUser(address, user).finally(() => removals.delete(`${id} ${user}`))
       deleteMember(id, user)
     },
+    isRemoving: ({ id }, user) => removals.has(`${id} ${user}`),
     async startLink({ id, address, ticket }) {
       if (ticket) return
       const made = await withRoom(address, ({ guests }) => guests.invite({ role: 'reader' })).catch((cause) => {

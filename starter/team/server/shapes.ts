@@ -10,9 +10,22 @@ export interface User extends Person {
   isAdmin: boolean
 }
 
-/** A line of the administrator's list. `owned` counts documents. */
-export interface ListedUser extends Person {
+export interface Colleague extends Person {
   isSuspended: boolean
+}
+
+/** A line of "People". `isBarred`: the removal of this member has begun, and is not complete. */
+export interface Member extends Colleague {
+  isBarred: boolean
+}
+
+/** Why a browser's login has ended without a logout. */
+export interface EndedLogin {
+  cause: 'suspension' | 'password' | 'expiry'
+}
+
+/** A line of the administrator's list. `owned` counts documents. */
+export interface ListedUser extends Colleague {
   owned: number
 }
 
@@ -32,7 +45,7 @@ export interface Account {
 }
 
 export interface Sharing {
-  people: Person[]
+  people: Member[]
   /** The ticket of the view-only link. Only the owner gets it, so a removed colleague does not have it. */
   ticket: string | null
 }

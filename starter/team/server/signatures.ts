@@ -6,7 +6,7 @@ import { key } from './settings.ts'
 /** How long a signature works, ms. The time is short because a signature is part of a URL, which proxies log. */
 export const signatureMs = 15 * 60_000
 
-const sign = (text: string): Buffer => createHmac('sha256', key).update(text).digest()
+export const sign = (text: string): Buffer => createHmac('sha256', key).update(text).digest()
 
 /** Compares in constant time. */
 export function isSame(given: unknown, secret: string | null): boolean {

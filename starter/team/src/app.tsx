@@ -5,7 +5,8 @@ import { Accounts } from './admin.tsx'
 import { api } from './api.ts'
 import { eraseDropped } from './copies.ts'
 import { DocumentPage } from './document.tsx'
-import { Invitation, List } from './list.tsx'
+import { Invitation } from './invitation.tsx'
+import { List } from './list.tsx'
 import { Login } from './login.tsx'
 import { idsWith, readNote, useNotes } from './notes.ts'
 import { sendUnsent } from './outbox.ts'
@@ -32,8 +33,9 @@ export function App(): ReactNode {
   // Mail programs append signs to a link.
   const [, page, id = ''] = /^#(\w+)\/?([\da-f-]{0,36})/.exec(hash) ?? []
   const entry = useNotes(() => entryOf(account, id))
-  if (!account) return <Login invitation={page === 'join' ? id : ''} />
-  if (page === 'join') return <Invitation code={id} />
+  const invitation = page === 'join' ? id : ''
+  if (!account) return <Login key={invitation} invitation={invitation} />
+  if (page === 'join') return <Invitation key={id} code={id} />
   if (page !== 'document' && page !== 'accounts') return <List account={account} />
   const refusal = account.ended?.includes(id)
     ? 'This document was deleted, or you are no longer a member.'

@@ -2,12 +2,14 @@
 import { type ComityError, forget } from 'comity'
 import type { Account, Entry } from '../server/shapes.ts'
 import { idsWith, readNote, writeNote } from './notes.ts'
+import { erasePhotos } from './photo-cache.ts'
 import { uploading } from './uploads.tsx'
 
 /** How many seconds an erasure waits for the tabs to leave the room, which takes about 5 s without a connection. */
 const eraseSeconds = 10
 
 export function noteCopy({ id, secret, title }: Entry): void {
+  if (!readNote(`room/${id}`)) writeNote(`missing/${id}`, 'true')
   // A copy without a title is from a build that marked no edits.
   if (readNote(`room/${id}`) && !readNote(`title/${id}`)) writeNote(`unsent/${id}`, '0')
   writeNote(`title/${id}`, title)
@@ -33,7 +35,8 @@ export function dropCopy(id: string): void {
   const secret = readNote(`room/${id}`)
   if (!secret) return
   writeNote(`erase/${id}`, secret)
-  for (const kind of ['title', 'room', 'unsent', 'draft', 'unmerged'] as const) writeNote(`${kind}/${id}`, null)
+  for (const kind of ['title', 'room', 'missing', 'unsent', 'draft', 'base', 'unmerged'] as const)
+    writeNote(`${kind}/${id}`, null)
   eraseDropped(id).catch(console.warn)
 }
 
@@ -53,7 +56,6 @@ export async function eraseDropped(id: string, seconds: number = eraseSeconds): 
     await new Promise((resolve) => setTimeout(resolve, 1000))
     return eraseDropped(id, seconds - 1)
   }
-  const photos = await caches.open('photos')
-  for (const request of await photos.keys()) if (request.url.includes(id)) await photos.delete(request)
+  await erasePhotos(id)
   writeNote(`erase/${id}`, null)
 }

@@ -1,8 +1,7 @@
 import type { FormEvent, ReactNode } from 'react'
 import type { Account } from '../server/shapes.ts'
-import { logOut, readAccount, refreshAccount } from './account.ts'
+import { addDocument, logOut, readAccount, refreshAccount } from './account.ts'
 import { Button, useAction } from './action.tsx'
-import { api } from './api.ts'
 import { unsavedCopies } from './copies.ts'
 import { useNotes } from './notes.ts'
 import { sendUnsent } from './outbox.ts'
@@ -18,7 +17,7 @@ export function List({ account }: { account: Account }): ReactNode {
   function create(event: FormEvent<HTMLFormElement>): void {
     event.preventDefault()
     const title = new FormData(event.currentTarget).get('title')
-    run(() => addAndOpen('/documents', { title }))
+    run(async () => location.assign(`#document/${await addDocument('/documents', { title })}`))
   }
 
   return (
@@ -37,7 +36,7 @@ export function List({ account }: { account: Account }): ReactNode {
         />
       </header>
       <form className="row" onSubmit={create}>
-        <input name="title" aria-label="Title" placeholder="Title of a new document" maxLength={120} required />
+        <input name="title" aria-label="Title" placeholder="Title of a new document" required />
         <Button label="Create" type="submit" className="primary" disabled={isBusy} />
       </form>
       {alert || leaving.alert}
@@ -55,34 +54,10 @@ export function List({ account }: { account: Account }): ReactNode {
   )
 }
 
-/** The page of an invitation link. */
-export function Invitation({ code }: { code: string }): ReactNode {
-  const { run, isBusy, alert } = useAction()
-  return (
-    <section className="card narrow">
-      <h1>You are invited</h1>
-      {alert}
-      <Button
-        label="Join the document"
-        className="primary"
-        disabled={isBusy}
-        onClick={() => run(() => addAndOpen('/memberships', { code }))}
-      />
-      <a href="#documents">My documents</a>
-    </section>
-  )
-}
-
 /** Sends what the server lacks, and asks before the logout deletes any text that is left. */
 async function sendAndLogOut(): Promise<void> {
   await refreshAccount().then(() => sendUnsent(0), console.warn)
   const lines = unsavedCopies(readAccount()).map(({ title, why }) => `${title}: ${why.toLowerCase()}`)
   const question = `A logout deletes text that the server does not have:\n\n${lines.join('\n')}\n\nLog out anyway?`
   if (lines.length === 0 || confirm(question)) logOut()
-}
-
-async function addAndOpen(path: string, body: object): Promise<void> {
-  const { id } = await api<{ id: string }>('POST', path, body)
-  await refreshAccount()
-  location.hash = `document/${id}`
 }

@@ -1,17 +1,21 @@
 import { type FormEvent, type ReactNode, useEffect, useState } from 'react'
+import type { EndedLogin } from '../server/shapes.ts'
 import { finishLogout, refreshAccount } from './account.ts'
 import { Button, useAction } from './action.tsx'
 import { api } from './api.ts'
 import { unsavedCopies } from './copies.ts'
+import { useRefusal } from './invitation.tsx'
 import { idsWith, readNote, useNotes } from './notes.ts'
+import { useChecks } from './updates.tsx'
 
 /** Logs in, or makes an account. The server's first account needs its setup code, and each later one an invitation. */
 export function Login({ invitation }: { invitation: string }): ReactNode {
   const [wantsAccount, setWantsAccount] = useState(invitation !== '')
   const [isFirst, setFirst] = useState(false)
-  const isNew = isFirst || wantsAccount
+  const refusal = useRefusal('/auth/sign-up/check', wantsAccount ? invitation : null)
+  const isNew = isFirst || (wantsAccount && refusal === '')
   const { run, isBusy, alert } = useAction()
-  const isLeaving = useNotes(() => readNote('logout'))
+  const hasEnded = useNotes(() => Boolean(readNote('email')))
   const isErasing = useNotes(() => idsWith('erase').length > 0)
 
   // The answer may have changed when a request ends. Offline, the form stays as it is.
@@ -33,6 +37,7 @@ export function Login({ invitation }: { invitation: string }): ReactNode {
     })
   }
 
+  if (invitation && refusal === undefined) return <p role="status">Waiting for the server…</p>
   return (
     <form className="card narrow" onSubmit={submit}>
       <h1>Documents</h1>
@@ -48,13 +53,17 @@ export function Login({ invitation }: { invitation: string }): ReactNode {
         </>
       ) : (
         <p className="muted">
-          {invitation ? 'A colleague has invited you to a document.' : 'Write together, also offline.'}
+          {invitation && !refusal ? 'A colleague has invited you to a document.' : 'Write together, also offline.'}
         </p>
+      )}
+      {hasEnded && !isNew && <Ended />}
+      {wantsAccount && refusal && (
+        <p role="alert">{invitation ? refusal : 'A new account needs an invitation link. Ask a colleague for one.'}</p>
       )}
       {isNew && (
         <label>
           Name
-          <input name="name" autoComplete="name" maxLength={60} required />
+          <input name="name" autoComplete="name" required />
         </label>
       )}
       <label>
@@ -72,12 +81,29 @@ export function Login({ invitation }: { invitation: string }): ReactNode {
         />
       </label>
       {alert}
-      {isLeaving && <p role="status">Your session ends as soon as this page reaches the server.</p>}
-      {isErasing && <p className="muted">Deleting your documents here… If this stays, clear this site's data.</p>}
       <Button label={isNew ? 'Create account' : 'Log in'} type="submit" className="primary" disabled={isBusy} />
-      {!isFirst && (
+      {!isFirst && !(wantsAccount && refusal) && (
         <Button label={isNew ? 'I have an account' : 'I am new here'} onClick={() => setWantsAccount(!isNew)} />
       )}
+      {/* Last, so that no button moves under the pointer when it goes. */}
+      {isErasing && <p className="muted">Deleting your documents here… If this stays, clear this site's data.</p>}
     </form>
+  )
+}
+
+const causes: Record<EndedLogin['cause'], string> = {
+  suspension: 'The administrator has suspended your account.',
+  password: 'Your account has a new password. Log in with that one.',
+  expiry: 'Your login has expired. Log in again.',
+}
+
+/** Says why a login has ended without a logout. */
+function Ended(): ReactNode {
+  const [words, setWords] = useState('Your login has ended.')
+  useChecks(async () => setWords(causes[(await api<EndedLogin>('GET', '/auth/ended')).cause]))
+  return (
+    <p className="notice" role="status">
+      {words} Your text stays on this device.
+    </p>
   )
 }

@@ -5,8 +5,10 @@ import { useSyncExternalStore } from 'react'
 type Kind =
   | 'room' // the secret of a room that this browser stores
   | 'title' // its last title, which a restore of the server may lose
+  | 'missing' // its content has not arrived in this browser yet
   | 'unsent' // the time of the last edit that the server may lack, ms since 1970
   | 'draft' // a summary that is not saved yet
+  | 'base' // the summary that the draft was made of
   | 'unmerged' // a merge has listed a second summary
   | 'erase' // the secret of a room that still has to be erased
 

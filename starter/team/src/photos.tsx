@@ -2,6 +2,7 @@ import { type ReactNode, useEffect, useRef, useState } from 'react'
 import type { Doc } from 'yjs'
 import { Button } from './action.tsx'
 import { useNotes } from './notes.ts'
+import { erasePhotos } from './photo-cache.ts'
 import { upload, uploading } from './uploads.tsx'
 
 /** The time until a photo that has failed is fetched again, ms: soon after a restart of the server. */
@@ -13,6 +14,14 @@ export function Photos({ id, doc }: { id: string; doc: Doc }): ReactNode {
   const picker = useRef<HTMLInputElement>(null)
   const isBusy = useNotes(() => uploading.includes(id))
   const list = doc.getArray<string>('photos')
+  const shown = useRef(photos)
+
+  // The service worker would go on serving a photo that any member has taken out.
+  useEffect(() => {
+    for (const photo of shown.current)
+      if (!photos.includes(photo)) erasePhotos(`${id}/photos/${photo}`).catch(console.warn)
+    shown.current = photos
+  })
 
   function pick(input: HTMLInputElement): void {
     upload(id, input.files ?? [])
@@ -85,7 +94,7 @@ export function Photo({ path }: { path: string }): ReactNode {
         key={attempt}
         loading="lazy"
         src={`/api/documents/${(loaded ?? path).replace(/\?|$/, '_small$&')}`}
-        alt="Attached to this document"
+        alt={loaded ? 'Attached to this document' : 'This photo has not loaded yet'}
         onLoad={() => setLoaded(loaded ?? path)}
         onError={() => setTimeout(() => setAttempt(attempt + 1), retryMs)}
       />

@@ -7,7 +7,7 @@ import type { Entry, Person } from '../server/shapes.ts'
 import { refreshAccount } from './account.ts'
 import { eraseDropped, noteCopy } from './copies.ts'
 import { readNote, writeNote } from './notes.ts'
-import { isKept, trackEdits } from './saving.ts'
+import { isKept, trackArrival, trackEdits } from './saving.ts'
 
 /** The time until a refused page joins again, ms. The server keeps a user out for 4 s after it has ended a login. */
 const rejoinMs = 5000
@@ -47,6 +47,7 @@ export async function openDocument(entry: Entry, user: Person, signal: AbortSign
     if (!isKept(room) || !readNote('account')) provider.disconnect()
     room.leave()
   })
+  trackArrival(room, provider)
   return { room, provider, markUnsent: trackEdits(room, provider, signal) }
 }
 

@@ -1,4 +1,4 @@
-/** Keeps the notes `unsent` and `unmerged` of an open document true. */
+/** Keeps the notes `missing`, `unsent` and `unmerged` of an open document true. */
 import type { Room } from 'comity'
 import type { ComityProvider } from 'comity/yjs'
 import { readNote, writeNote } from './notes.ts'
@@ -9,6 +9,16 @@ const pauseMs = 500
 /** Whether the room goes on with the server. Pages that have gone on without it are kept again after their merge. */
 export function isKept({ status, members }: Room): boolean {
   return status === 'ready' && members.current.some((one) => one.keeper && one.connected && one.role === 'voter')
+}
+
+/** Removes the note `missing` when the server has answered, or a colleague has sent the content. */
+export function trackArrival(room: Room, provider: ComityProvider): void {
+  function check(): void {
+    const hasServer = room.members.current.some(({ keeper, connected }) => keeper && connected)
+    if (provider.synced && (hasServer || provider.doc.store.clients.size > 0)) writeNote(`missing/${room.name}`, null)
+  }
+  provider.on('sync', check)
+  room.members.subscribe(check)
 }
 
 /** Marks the document at each edit, until the server has stored that edit. Returns the function that marks it. */

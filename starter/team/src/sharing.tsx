@@ -1,8 +1,9 @@
 import { useObservable, useRoom } from 'comity/react'
-import { type ReactNode, useCallback, useEffect, useState } from 'react'
+import { type ReactNode, useState } from 'react'
 import type { Entry, Person, Sharing } from '../server/shapes.ts'
 import { Button, useAction } from './action.tsx'
-import { api } from './api.ts'
+import { type ApiError, api } from './api.ts'
+import { useChecks } from './updates.tsx'
 
 /** The people of a document. Its owner invites and removes them, and makes the view-only link. */
 export function SharingPanel({ entry, isOwner }: { entry: Entry; isOwner: boolean }): ReactNode {
@@ -16,9 +17,16 @@ export function SharingPanel({ entry, isOwner }: { entry: Entry; isOwner: boolea
       .map(({ user }) => user)
       .join(' '),
   )
-  const load = useCallback(() => api<Sharing>('GET', `${path}/sharing`).then(setSharing), [path])
-  // A page that comes or goes may be that of a new or removed colleague.
-  useEffect(() => void load().catch(console.warn), [load, here])
+  const load = (): Promise<void> => api<Sharing>('GET', `${path}/sharing`).then(setSharing)
+  // A page that comes or goes may be that of a new or removed colleague. No event tells of an absent one.
+  useChecks(load, here)
+  // A link that is used or has ended is no longer offered.
+  useChecks(async () => {
+    if (!invitation) return
+    await api('POST', '/memberships/check', { code: invitation }).catch(({ reason }: ApiError) => {
+      if (reason === 'no-invitation') setInvitation((shown) => (shown === invitation ? '' : shown))
+    })
+  }, `${invitation} ${here}`)
 
   const change = (method: 'POST' | 'DELETE', part: string): void => run(() => api(method, `${path}/${part}`).then(load))
 
@@ -42,7 +50,9 @@ export function SharingPanel({ entry, isOwner }: { entry: Entry; isOwner: boolea
         {sharing?.people.map((person) => (
           <div key={person.id} className="row">
             <p>
-              {person.name} {here.includes(person.id) && <span className="badge">here</span>}
+              {person.name} {here.includes(person.id) && <span className="badge">here</span>}{' '}
+              {person.isSuspended && <span className="badge danger">suspended</span>}{' '}
+              {person.isBarred && <span className="badge danger">not fully removed</span>}
               <small className="muted">{person.email}</small>
             </p>
             {person.id === entry.owner ? (

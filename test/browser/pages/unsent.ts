@@ -1,10 +1,10 @@
 /** Visits of a room whose mailbox is in the page's memory, and a logout. */
 
 import { peerOf } from '../../../src/client/entry-peer.js'
+import { BrowserMarks } from '../../../src/client/page/stored/mark-store.js'
 import type { WaitingWork } from '../../../src/contract/waiting-work.js'
 import { forget, join, type Room } from '../../../src/index.js'
 import { hasUnsentWork, mailbox, observeSaving } from '../../../src/mailbox/index.js'
-import { BrowserMarks } from '../../../src/mailbox/saving/mark-store.js'
 import { replicate } from '../../../src/reducer/index.js'
 import { mailboxName } from '../../../src/shared/life.js'
 import { mailboxStore } from '../../../src/shared/unsent-marks.js'
@@ -39,6 +39,7 @@ const unsent = {
     unsent.copies = copies
     unsent.room = await join('trip', { signaling, secret, mailbox: storage, linger: 0 })
   },
+  forget,
   game: () => replicate(unsent.room, 'sum', rules),
   saving(): string {
     const { state, error } = observeSaving(unsent.room).current

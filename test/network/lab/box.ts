@@ -1,10 +1,9 @@
 /** A box in a hall: `comity serve` of the installed package, with an example and the offline guide's service worker. */
 import type { ChildProcess } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { root } from '../../../scripts/tree.js'
-import { copyTree } from '../../../src/command/trees.js'
 import { build, pack } from '../../tools/pack.js'
 import { ours, Project } from '../../tools/project.js'
 import type { Namespace } from './sandbox.js'
@@ -16,7 +15,8 @@ export async function installExample(folder: string, example: string): Promise<P
   const app = new Project(folder)
   await build()
   await app.install((await pack(folder)).tarball, 'send', 'qr', 'workbox-build@7')
-  for (const part of [example, 'frame']) copyTree(join(root, 'examples', part), join(app.folder, part))
+  for (const part of [example, 'frame'])
+    cpSync(join(root, 'examples', part), join(app.folder, part), { recursive: true })
   const register = "<script>navigator.serviceWorker.register('/service-worker.js')</script></head>"
   app.write(
     'index.html',

@@ -10,7 +10,11 @@ function ip(args: readonly string[], input = ''): string {
 }
 
 export class Namespace {
-  constructor(readonly name: string) {}
+  readonly name: string
+
+  constructor(name: string) {
+    this.name = name
+  }
 
   /** Runs commands of `ip`, such as `link set lo up`. */
   ip(...commands: string[]): void {

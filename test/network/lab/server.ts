@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { buildDemo } from '../../../demo/build.js'
 import { buildSite } from '../../../scripts/site.js'
-import { root } from '../../../scripts/tree.js'
+import { resolveFlag, root } from '../../../scripts/tree.js'
 import type { Namespace, Sandbox } from './sandbox.js'
 import { until } from './until.js'
 
@@ -117,7 +117,7 @@ export class Server {
 
   /** Starts `comity signal`, also after `stopSignal`. */
   async startSignal(args: readonly string[] = this.#options.signalArgs ?? []): Promise<void> {
-    const program = [process.execPath, join(root, 'scripts/run.mjs'), join(root, 'src/command/bin.ts')]
+    const program = [process.execPath, resolveFlag, join(root, 'src/command/bin.ts')]
     const fixed = `signal --host 127.0.0.1 --port 4444 --origin ${origin} --state rooms.json --trust-proxy 1`
     this.#signal = this.#launch([...program, ...fixed.split(' '), ...args])
     await this.#listening(this.#signal)

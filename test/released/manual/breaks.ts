@@ -10,73 +10,65 @@ export interface DeliberateBreak {
   readonly edits?: readonly (readonly [file: string, before: string, after: string])[]
 }
 
-const takersOfJoinOptions = ['JoinOptions', 'OpenInviteOptions', 'RoomsOptions', 'join(options)', 'openRoom(options)']
+const requiredNow = (type: string, members: string): string[] =>
+  members
+    .split(/\s+/)
+    .flatMap((name) => [`${type}.${name} is required now`, `${type}.${name} no longer takes undefined`])
 
 /** The breaks since the latest release. Each release begins with an empty list. */
 export const breaks: readonly DeliberateBreak[] = [
   {
-    upgrade: 'Delete `largeStore`. Each room has the larger limit.',
-    types: [...takersOfJoinOptions, 'KeepOptions'].map((taker) => `${taker}.largeStore is gone`),
-  },
-  {
-    upgrade: "Replace `defaults: '2027-01'` with `'2027-02'`, or delete it if the room has a mailbox.",
-    types: takersOfJoinOptions.map((taker) => `${taker}.defaults no longer takes "2027-01"`),
-  },
-  {
-    upgrade: 'Delete the option `witness` of `mailbox`. Each mailbox has one.',
-    types: ['mailbox(options).witness is gone'],
-  },
-  {
-    upgrade: 'Add `synced` to an object of the type `ProviderEvents`, and `rights` to one of `GuestProviderEvents`.',
-    types: ['ProviderEvents.synced is required now', 'GuestProviderEvents.rights is required now'],
-  },
-  {
-    upgrade: 'Pass `create: true` or a `directory` in a Node script that founds its room.',
-    edits: [
-      ['test/recipes/keeper.test.ts', '{ webrtc: false, ...options }', '{ create: true, webrtc: false, ...options }'],
-      [
-        'test/recipes/node.test.ts',
-        '{ signaling, secret, webrtc: false })',
-        '{ signaling, secret, webrtc: false, create: true })',
-      ],
-      [
-        'test/recipes/node.test.ts',
-        'join: createNodeRooms().join, signaling',
-        'join: (name, options) => createNodeRooms().join(name, { create: true, ...options }), signaling',
-      ],
-      [
-        'test/recipes/meeting.test.ts',
-        'join: createNodeRooms().join, secret',
-        'join: (name, options) => createNodeRooms().join(name, { create: true, ...options }), secret',
-      ],
+    upgrade: 'Give a translation that lacks texts the type `Partial<Words>` or `Partial<VersionWords>`.',
+    types: [
+      ...requiredNow(
+        'AppWords',
+        `askForLink away beingEdited closeTab conflicts copyLink copyRoom copyStays copyWaits deleteNow
+    deleteQuestion deleteRoom dropped haveLink justMade keepAll keepBoth keyTitle later newLink ok
+    oldLink people removeLastCopy removePerson removeRoom replaceLink replaceNow replaceQuestion
+    replaced roomDeleted show whyDropped workWaits`,
+      ),
+      ...'drafts logOutAnyway logOutUnsent loginChanged notHere notLoggedIn stay ticked turnedAway unticked'
+        .split(' ')
+        .map((name) => `AppWords.${name} is required now`),
+      ...requiredNow(
+        'VersionWords',
+        `close confirmUndo editing look looking notKept ok replaced restoredBy restoredByYou stays undoKeeps
+    undoQuestion`,
+      ),
+      ...['offlineEdits', 'undoneBy', 'undoneByYou'].map((name) => `VersionWords.${name} is required now`),
     ],
-  },
-  {
-    upgrade: 'Pass `timeout: 30_000` to a barrier that has to pass without a slow party.',
-    edits: [['docs/reference/barriers.md', "('step', { parties: 2 })", "('step', { parties: 2, timeout: 30_000 })"]],
   },
   {
     upgrade:
-      "Show `onWaiting`: a lone page's decision waits until the mailbox has it. `recover()` decides without the box.",
-    samples: [
-      'test/recipes/mailbox.test.ts: gives people who come in turn one ticket each, and says when only this device has one',
-      'test/recipes/mailbox.test.ts: [X7][X8] her call has won and saved follows, but only his seat is ever shown as final',
-      'test/recipes/mailbox.test.ts: says "Saved" only after the work of an earlier visit has gone out',
+      'Give a second server its own folder of mailboxes or `--no-mailbox`. In a deploy, stop the old server within 30 s of the start of the new one.',
+  },
+  { upgrade: 'Await `loaded` before you overwrite a variable that the page reads.' },
+  { upgrade: 'Pass `create: true` to `openRoom`, if a `secret` is new and its room has to open offline.' },
+  {
+    upgrade: 'Also watch `room.error` for a failed start, since `openRoom` can resolve before its worker has started.',
+  },
+  { upgrade: 'Call `release()` or end the callback, before you write the key of the name of a lock that is lost.' },
+  {
+    upgrade:
+      'Pass your own values to `join` in place of `room.settings.timing`, whose `barrier` and `ballot` can be `Infinity`.',
+  },
+  {
+    upgrade:
+      "Pass `tickets: true` to `room.import()`, or `--tickets` to `comity import`, if guests' links have to go on working.",
+  },
+  {
+    upgrade: 'Pass `parties: 1` to a ballot that counts users, if one person may decide alone.',
+    edits: [
+      ['docs/guide/ballots.md', "propose('budget/may', 80)", "propose('budget/may', 80, { parties: 1 })"],
+      ['docs/guide/choosing.md', "propose('budget', 80)", "propose('budget', 80, { parties: 1 })"],
     ],
   },
   {
-    upgrade: 'Expect the newest text of a returning page one answer of the mailbox sooner.',
-    samples: [
-      'test/recipes/alone.test.ts: a lone page shows its last title, says that it loads, and goes on from the saved work',
-    ],
+    upgrade:
+      "Abort a proposal's `signal`, or give it a `fence`, if its ballot has to end with the proposer's page. Propose again if a ballot is `undecided` since a voter has gone.",
   },
   {
-    upgrade: 'Update each page and keeper of a release before 0.13.0.',
-    samples: [
-      'test/recipes/barriers.test.ts: [S10] in machine version 4, a party that catches up by a snapshot hears {"phase":1,"late":false}',
-      'test/recipes/barriers.test.ts: [S10] in machine version 3, a party that catches up by a snapshot hears {"phase":40,"late":true}',
-    ],
+    upgrade:
+      'Use one name for the rounds of a barrier that counts users or has values. A room refuses the 4,097th name, and values beyond 4 MiB.',
   },
-  { upgrade: "After the page's own `delete` of a key, begin a new `editKey`. The deletion has finished the open one." },
-  { upgrade: 'Delete code that saves the `draft` of an `editKey` elsewhere. It is an entry of `room.unmerged`.' },
 ]

@@ -1,8 +1,9 @@
 /**
- * The samples of the latest release's manual, run by that release's own tests against today's sources. CI leaves this
- * file out, since it runs today's recipes, which are nearly the same.
+ * The samples of the latest release's manual, run by that release's own tests against today's sources. A test file that
+ * is today's, with the same pages, does not run again. CI leaves this file out, since few samples differ.
  */
 import { execFile } from 'node:child_process'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import process from 'node:process'
@@ -42,12 +43,26 @@ function failuresIn(tree: string, { testResults }: JsonTestResults): Map<string,
   return failures
 }
 
-/** Runs Vitest for that path, and expects that exactly the tests of the listed breaks fail. */
-async function expectToPass(tree: string, path: string): Promise<void> {
+/** Whether today's checkout has this file of the tree, and the same helpers and pages for it. One that reads a starter never counts. */
+function isSameToday(tree: string, file: string, seen = new Set<string>()): boolean {
+  if (seen.has(file)) return true
+  seen.add(file)
+  const [old, today] = [tree, root]
+    .map((folder) => join(folder, file))
+    .map((path) => existsSync(path) && readFileSync(path, 'utf8'))
+  if (old !== today) return false
+  if (!old || file.endsWith('.md')) return true
+  const helpers = [...old.matchAll(/'\.\/([\w-]+)\.js'/g)].map(([, name]) => `${recipes}/${name}.ts`)
+  const pages = old.match(/[\w/-]+\.md\b/g) ?? []
+  return !/['/]starter\b/.test(old) && [...helpers, ...pages].every((one) => isSameToday(tree, one, seen))
+}
+
+/** Runs Vitest for these files of that path, and expects that exactly the tests of the listed breaks fail. */
+async function expectToPass(tree: string, path: string, files = [path]): Promise<void> {
   const report = join(tree, 'report.json')
   await rm(report, { force: true })
   const options = ['--reporter=dot', '--reporter=json', `--outputFile.json=${report}`]
-  const output = await runVitest(tree, ...options, join(tree, path))
+  const output = await runVitest(tree, ...options, ...files.map((file) => join(tree, file)))
   const results = JSON.parse(await readFile(report, 'utf8').catch(() => expect.fail(output))) as JsonTestResults
   const failures = failuresIn(tree, results)
   const listed = breaks.flatMap(({ samples = [] }) => samples).filter((name) => name.startsWith(path))
@@ -80,5 +95,11 @@ describe.runIf(isInHistory(previousRelease))(`the samples of ${previousRelease}`
 
   it("compile with today's sources", () => expectToPass(tree, snippets))
 
-  it("run with today's sources", () => expectToPass(tree, recipes))
+  it("run with today's sources", async ({ skip }) => {
+    const changed = readdirSync(join(tree, recipes))
+      .map((name) => `${recipes}/${name}`)
+      .filter((file) => file.endsWith('.test.ts') && !isSameToday(tree, file))
+    skip(changed.length === 0, "each test file is today's")
+    await expectToPass(tree, recipes, changed)
+  })
 })

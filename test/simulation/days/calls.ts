@@ -40,6 +40,9 @@ export const documents = ['plan', 'diary'] as const
 /** The key that all people set and compare. */
 export const sharedKey = 'title'
 
+/** The lock that a kind of work asks for. People who keep writing hold `desk`. */
+export const lockOf: Readonly<Partial<Record<Kind, string>>> = { token: 'till', edit: 'minutes' }
+
 /** Sets the work's `key` and `number`. Resolves with false if the seat, slot or lock was taken, or nothing was to do. */
 type Call = (app: App, work: Work) => Promise<boolean>
 

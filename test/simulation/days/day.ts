@@ -1,6 +1,7 @@
 /** One day of people with phones, in a room with a mailbox. Its seed decides everything. */
+import { type Cause, observeSummary } from '../../../src/app/index.js'
 import { createSecret, type Room } from '../../../src/index.js'
-import { type Mailbox, mailbox } from '../../../src/mailbox/index.js'
+import { mailbox } from '../../../src/mailbox/index.js'
 import { seedRandomness } from '../../../src/simulation/doubles/seeded-crypto.js'
 import { useSmallLayers } from '../../../src/simulation/doubles/small-layers.js'
 import { Trace } from '../../../src/simulation/doubles/trace.js'
@@ -10,6 +11,7 @@ import type { Rule } from './judge.js'
 import { type Saving, savingOf } from './saving.js'
 import { Scenes } from './scenes.js'
 import { Town } from './town.js'
+import { isExcused } from './work.js'
 
 export interface DayOptions {
   /** The second argument of `mailbox`. With `changes`, also a small room has them. */
@@ -20,8 +22,9 @@ export interface DayOptions {
   readonly gaps?: boolean | undefined
   /** Gets each event. */
   readonly print?: ((line: string) => void) | undefined
-  /** Forges what pages say, to test the judge. */
+  /** These two forge what pages say, to test the judge. */
   readonly savingOf?: (room: Room) => Saving
+  readonly causeOf?: (room: Room) => Cause | null
 }
 
 export interface DayResult {
@@ -54,21 +57,18 @@ export async function runDay(seed: number | string, options: DayOptions = {}): P
   const restoreSizes = box?.['changes'] ? useSmallLayers(world.prng.fork('layers')) : null
   try {
     const secret = await createSecret('trip')
-    const open: (where: string, options?: never) => Mailbox = mailbox
     const town = new Town(world, {
       names: [...names.slice(0, party), newcomer],
-      joinOptions: () => ({
-        secret,
-        signaling: '/signal',
-        mailbox: open('/signal', box as never),
-      }),
+      roomOptions: () => ({ secret, ...(box && { mailbox: mailbox('/signal', box) }) }),
+      causeOf: options.causeOf ?? ((room) => observeSummary(room).current.cause),
       savingOf: options.savingOf ?? savingOf,
     })
     await new Scenes(town, options.gaps ?? true)
       .play()
       .catch((error: Error) => town.judge.convict('uncaught', error.stack ?? error.message))
-    for (const page of town.doubles.pages) page.discard()
-    return resultOf(town, commandOf(seed, options))
+    const result = resultOf(town, commandOf(seed, options))
+    town.close()
+    return result
   } finally {
     restore()
     restoreSizes?.()
@@ -106,10 +106,10 @@ function resultOf({ judge, story, figures, world }: Town, command: string): DayR
       days: 1,
       done: works.filter(({ doneAt }) => doneAt !== undefined).length,
       saved: works.filter(({ savedAt }) => savedAt !== undefined).length,
-      excused: works.filter(({ isExcused }) => isExcused).length,
+      excused: works.filter((work) => isExcused(work) && work.isListed).length,
       doubleWinsOfSaved: doubleWins.saved,
       doubleWinsOfUnsaved: doubleWins.unsaved,
-      lostSaved: breaking('undone', 'listed', 'missing'),
+      lostSaved: breaking('undone', 'listed', 'missing', 'vanished'),
       lostLocal: breaking('lost-local', 'lost-rejected'),
       listed: works.filter(({ isListed }) => isListed).length,
       comparisons: judge.comparisons.failures + swaps,

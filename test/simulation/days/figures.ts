@@ -4,7 +4,7 @@ export interface Figures {
   /** Pieces of work whose call has resolved, and those of them that were shown as saved. */
   readonly done: number
   readonly saved: number
-  /** Saved work whose history has ended while the box failed. */
+  /** Saved work that was listed, since its history had ended while the box failed. */
   readonly excused: number
   /** Wins of what another page had saved, and of what it had only won. */
   readonly doubleWinsOfSaved: number
@@ -112,7 +112,7 @@ export function describeFigures(all: readonly Figures[]): string {
     return `${rows.reduce((total, [, n]) => total + n, 0)}${rows.map(([name, n]) => `; ${n} ${name}`).join('')}`
   }
   return [
-    `${sum((one) => one.days)} days: ${sum((one) => one.done)} calls done, ${sum((one) => one.saved)} saved, ${sum((one) => one.excused)} excused by a failing box`,
+    `${sum((one) => one.days)} days: ${sum((one) => one.done)} calls done, ${sum((one) => one.saved)} saved, ${sum((one) => one.excused)} of those listed after a merge in an outage`,
     `gaps and blocked pages: ${sum((one) => one.gaps)}, of which ${sum((one) => one.gapsInTime)} were in time and the only fault`,
     `waits while online: ${Math.round(sum((one) => one.waited) / 1_000)} s in all, ${sum((one) => one.noticedWaits)} over ${noticedWait / 1_000} s, ${sum((one) => one.longWaits)} over ${longWait / 1_000} s; the longest: ${waits.map(([kind, ms]) => `${kind} ${ms / 1_000} s`).join(', ')}`,
     `the longest wait for a majority while online: ${Math.max(...all.map((one) => one.longestForMajority)) / 1_000} s`,

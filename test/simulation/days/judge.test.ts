@@ -3,6 +3,7 @@ import { runDay } from './day.js'
 import { Judge, storedWithin, type Witness } from './judge.js'
 import type { Hold } from './leases.js'
 import type { Saving } from './saving.js'
+import { judgeWait, type Reason } from './waits.js'
 import { type Kind, type Screen, type Work, wordOf } from './work.js'
 
 /** A judge that is given forged screens. */
@@ -251,6 +252,107 @@ describe('[X8] the judge takes `saved` for all that was typed', () => {
     wait(1)
     show(open('Bea'), 'saved', storeOf())
     expect(rules()).toEqual(expected)
+  })
+})
+
+describe('[X7] the judge of a merge in an outage', () => {
+  /** Ann has saved that work, and her history has ended while the box failed. */
+  function afterMerge(kind: Kind, key: string) {
+    const all = court()
+    const work = all.call(all.ann, kind, key, 7)
+    all.show(all.ann, 'saved', storeOf(work))
+    all.judge.merged(all.ann, true)
+    const verdicts = (): string[] => {
+      all.judge.dayEnds()
+      return all.rules()
+    }
+    return { ...all, work, verdicts }
+  }
+
+  it.each(['seat', 'shared', 'own'] as const)('convicts a saved %s that is neither shown nor listed', (kind) => {
+    const { show, verdicts, ann } = afterMerge(kind, 'key')
+    show(ann, 'saved', storeOf())
+    expect(verdicts()).toEqual(['vanished'])
+  })
+
+  it.each([
+    ['lists it later', true, []],
+    ['never lists it', false, ['vanished']],
+  ])("judges another browser's page that lacks it, if her own browser %s", (_, isListed, expected) => {
+    const { open, show, work, verdicts } = afterMerge('seat', 'seat/7')
+    show(open('Bea'), 'saved', storeOf())
+    if (isListed) show(open('Ann'), 'local', { ...storeOf(), ...listOf(work) })
+    expect(verdicts()).toEqual(expected)
+  })
+
+  it('lets it be off the screen until the merge has carried it', () => {
+    const { show, work, verdicts, ann } = afterMerge('shared', 'title')
+    show(ann, 'local', storeOf())
+    show(ann, 'saved', storeOf(work))
+    expect(verdicts()).toEqual([])
+  })
+
+  it('ends the excuse when a later page shows the work as saved', () => {
+    const { open, show, work, verdicts } = afterMerge('seat', 'seat/7')
+    show(open('Bea'), 'saved', storeOf(work))
+    show(open('Ann'), 'local', listOf(work))
+    expect(verdicts()).toEqual(['listed'])
+  })
+
+  it.each([
+    [true, []],
+    [false, ['vanished']],
+  ])('lets a saved ticket be uncounted only if its counter is listed (%s)', (isListed, expected) => {
+    const { judge, open, show, wait, verdicts, ann } = afterMerge('ticket', '')
+    if (isListed) show(ann, 'local', { unmerged: [{ kind: 'counter', key: 'tickets', reason: 'conditional' }] })
+    judge.counted(open('Bea'), 6, wait(1))
+    expect(verdicts()).toEqual(expected)
+  })
+})
+
+describe('the judge of waits', () => {
+  const convicted = ['silent-wait']
+  it.each<[string, [Reason, number][], string[]]>([
+    ['5 s without a reason', [[null, 5]], []],
+    ['6 s without a reason', [[null, 6]], convicted],
+    [
+      'a minute with a cause',
+      [
+        [null, 4],
+        ['cause', 60],
+        [null, 4],
+      ],
+      [],
+    ],
+    [
+      '6 s after its cause has gone',
+      [
+        ['cause', 60],
+        [null, 6],
+      ],
+      convicted,
+    ],
+    ['a minute for a holder that works', [['holder', 60]], []],
+    [
+      '20 s for a holder that has gone',
+      [
+        ['holder', 60],
+        ['absent holder', 20],
+      ],
+      [],
+    ],
+    ['21 s for a holder that has gone', [['absent holder', 21]], convicted],
+  ])('judges a call that waits %s', (_, stretches, expected) => {
+    const { judge, rules } = court()
+    const wait = { text: 'Ann', begunAt: 0, silentFor: 0, desertedFor: 0 }
+    for (const [reason, seconds] of stretches) for (let i = 0; i < seconds; i++) judgeWait(judge, wait, reason, 1_000)
+    expect(rules()).toEqual(expected)
+  })
+
+  it('convicts a day in which pages never give a cause', async () => {
+    const { rules, failure } = await runDay(2, { causeOf: () => null, gaps: false })
+    expect(rules).toEqual(convicted)
+    expect(failure).toMatch(/FAILED silent-wait: .* has waited for 5 s without a reason/)
   })
 })
 

@@ -6,6 +6,7 @@ import type { KeptMoves } from './table.js'
 import { Votes } from './votes.js'
 import {
   describe,
+  isExcused,
   isOnList,
   isOnScreen,
   isPending,
@@ -24,6 +25,8 @@ export type Rule =
   | 'won-again'
   | 'missing'
   | 'stale'
+  | 'vanished'
+  | 'silent-wait'
   | 'lost-local'
   | 'lost-with-tab'
   | 'lost-rejected'
@@ -101,6 +104,8 @@ export class Judge {
   readonly #options: JudgeOptions
   /** The work that is typed or done, and not yet saved, each with the page that has made it. */
   readonly #unsaved = new Map<Work, Witness>()
+  /** Excused work that a page has lacked under `saved`, with that page and the true ms. A browser that is away may list it. */
+  readonly #vanished = new Map<Work, { readonly page: string; readonly at: number }>()
 
   constructor(options: JudgeOptions) {
     this.#options = options
@@ -108,11 +113,11 @@ export class Judge {
     this.leases = new Leases(this, options.now)
   }
 
-  convict(rule: Rule, sentence: string, work?: Work, since?: number): void {
-    const at = this.#options.now()
+  convict(rule: Rule, sentence: string, work?: Work, since?: number, at = this.#options.now()): void {
     this.cases.set(rule, (this.cases.get(rule) ?? new Set<Work | number>()).add(work ?? at))
     if (this.verdicts.some((verdict) => verdict.rule === rule)) return
     this.verdicts.push({ rule, sentence, at, work, since })
+    this.verdicts.sort((a, b) => a.at - b.at)
   }
 
   opened(name: string, browser: string): Witness {
@@ -187,7 +192,7 @@ export class Judge {
       const isEarlier = one.kind === work.kind && (one.doneAt ?? Number.POSITIVE_INFINITY) < work.begunAt
       return !one.hadCompany && (rivals.includes(one) || (isEarlier && isBelow(work, one)))
     })
-    if (beaten && !beaten.isExcused)
+    if (beaten && !isExcused(beaten))
       this.convict('won-again', `${page.name} wins ${describe(work)}, although ${describe(beaten)} was saved`, beaten)
     else if (lone) this.convict('won-again', `${page.name} wins ${describe(work)} after a lone ${describe(lone)}`, lone)
   }
@@ -195,7 +200,9 @@ export class Judge {
   /** A page that says `saved` has read the counter of tickets, in a call that began at that time. */
   counted(page: Witness, count: number, begunAt: number): void {
     const due = this.#savedBefore({ kind: 'ticket', begunAt: Math.min(begunAt, page.dueFrom) })
-    const work = due.find(({ number = 0, isExcused }) => number > count && !isExcused)
+    const lacking = due.filter(({ number = 0 }) => number > count)
+    for (const work of lacking.filter(isExcused)) this.#noteVanished(page, work)
+    const work = lacking.find((one) => !isExcused(one))
     if (work)
       this.convict('missing', `${page.name} counts ${count} tickets, although ${describe(work)} was saved`, work)
   }
@@ -206,7 +213,17 @@ export class Judge {
     if (!doesBoxFail) return
     for (const work of this.works) {
       const neverConflicts = work.kind === 'note' || work.kind === 'variable' || work.kind === 'text'
-      if (work.savedAt !== undefined && !neverConflicts && (page.seen.has(work) || rises(work))) work.isExcused = true
+      if (work.savedAt !== undefined && !neverConflicts && (page.seen.has(work) || rises(work)))
+        work.mergedAt = page.mergedAt
+    }
+  }
+
+  /** All people have been back, so each browser has shown its list. */
+  dayEnds(): void {
+    for (const [work, { page, at }] of this.#vanished) {
+      if (this.#isListed(work, {})) continue
+      const sentence = `after a merge in an outage, ${page} says "saved" and lacks ${describe(work)}, which no page has listed`
+      this.convict('vanished', sentence, work, undefined, at)
     }
   }
 
@@ -218,16 +235,24 @@ export class Judge {
     for (const work of this.works) {
       const rule = isReady && this.#lacks(work, screen) ? this.#whyDue(page, work, saving, screen) : null
       if (isOnScreen(work, screen) && isReady && work.doneAt !== undefined) page.seen.add(work)
-      if (rule) this.#miss(page, work, work.hasRejected ? 'lost-rejected' : rule)
+      if (isReady && saving === 'saved' && this.#isSavedAgain(page, work, screen)) work.mergedAt = undefined
+      if (rule) this.#miss(page, work, work.hasRejected && rule !== 'vanished' ? 'lost-rejected' : rule)
       else page.lacks.delete(work)
     }
   }
 
+  /** Only a page that has opened after the merge is sure to have read the box since. */
+  #isSavedAgain(page: Witness, work: Work, screen: Screen): boolean {
+    return page.openedAt > (work.mergedAt ?? Infinity) && !work.isListed && isOnScreen(work, screen) === true
+  }
+
   #readList(page: Witness, screen: Screen): void {
     if (!screen.unmerged?.length && !screen.dropped?.length) return
+    const listsCounter = screen.unmerged?.some(({ kind }) => kind === 'counter')
     for (const work of this.works) {
-      if (isOnList(work, screen, true)) work.isListed = true
-      if (work.isExcused || !isOnList(work, screen, false)) continue
+      if (isOnList(work, screen, true) || (listsCounter && work.kind === 'ticket' && isExcused(work)))
+        work.isListed = true
+      if (isExcused(work) || !isOnList(work, screen, false)) continue
       // A refused write is listed just before its call rejects.
       const mayBeRefused = work.isRefused || (work.typedAt !== undefined && this.#unsaved.get(work) === page)
       if (work.savedAt !== undefined) this.convict('listed', `${page.name} lists the saved ${describe(work)}`, work)
@@ -246,7 +271,7 @@ export class Judge {
         work.savedAt = now
         this.#unsaved.delete(work)
         this.#options.tell(`${page.name} ${words} ${describe(work)}`, work)
-        const rival = this.#rivalsOf(work).find(({ savedAt, isExcused }) => savedAt !== undefined && !isExcused)
+        const rival = this.#rivalsOf(work).find((one) => one.savedAt !== undefined && !isExcused(one))
         if (rival) this.convict('won-again', `${describe(work)} and ${describe(rival)} were both saved`, rival)
       }
     }
@@ -268,8 +293,7 @@ export class Judge {
   }
 
   #lacks(work: Work, screen: Screen): boolean {
-    if ((work.savedAt ?? work.localAt) === undefined || work.isDeleted || work.isExcused) return false
-    if (work.isDismissed) return false
+    if ((work.savedAt ?? work.localAt) === undefined || work.isDeleted || work.isDismissed) return false
     if (isOnScreen(work, screen) !== false) return false
     const shown = replaceableValue(work, screen)
     const other = this.works.find(({ id }) => id === shown)
@@ -279,18 +303,29 @@ export class Judge {
   /** The rule by which this page has to show the work, or null. */
   #whyDue(page: Witness, work: Work, saving: Saving, screen: Screen): Rule | null {
     const { savedAt = Number.POSITIVE_INFINITY, localAt = Number.POSITIVE_INFINITY } = work
+    if (isExcused(work)) {
+      const isDue = page.seen.has(work) || savedAt < page.dueFrom || work.browser === page.browser
+      return saving === 'saved' && isDue ? 'vanished' : null
+    }
     if (work.savedAt !== undefined && page.seen.has(work)) return 'undone'
     if (saving === 'saved' && savedAt < page.dueFrom) return savedAt < page.openedAt ? 'missing' : 'stale'
     if (saving === 'saved' && work.savedAt !== undefined && work.browser === page.browser) return 'missing'
     const isKept = !isWin(work) && work.browser === page.browser && localAt < page.openedAt
-    // A merge lists only the last value that a browser has given a key.
-    const replaces = (one: Work): boolean => one.browser === work.browser && mayReplace(one, work)
-    // A pending entry counts only while the page shows it. `never-saved` and `stuck` convict one that stays.
-    const hasEntry = (one: Work): boolean => one.isListed ?? isPending(one, screen)
-    const isListed = hasEntry(work) || this.works.some((one) => replaces(one) && hasEntry(one))
-    const isUnlisted = !isListed && work.savedAt === undefined
+    const isUnlisted = !this.#isListed(work, screen) && work.savedAt === undefined
     if (!isKept || !isUnlisted || (saving !== 'saved' && saving !== 'local')) return null
     return work.hasOutlastedTab ? 'lost-with-tab' : 'lost-local'
+  }
+
+  #isListed(work: Work, screen: Screen): boolean {
+    // A merge lists only the last value that a browser has given a key, or that a history has saved for it.
+    const replaces = (one: Work): boolean => (one.browser === work.browser || isExcused(work)) && mayReplace(one, work)
+    // A pending entry counts only while the page shows it. `never-saved` and `stuck` convict one that stays.
+    const hasEntry = (one: Work): boolean => one.isListed ?? isPending(one, screen)
+    return hasEntry(work) || this.works.some((one) => replaces(one) && hasEntry(one))
+  }
+
+  #noteVanished(page: Witness, work: Work): void {
+    if (!this.#vanished.has(work)) this.#vanished.set(work, { page: page.name, at: this.#options.now() })
   }
 
   #miss(page: Witness, work: Work, rule: Rule): void {
@@ -298,6 +333,10 @@ export class Judge {
     const since = page.lacks.get(work) ?? now
     page.lacks.set(work, since)
     if (now - since < (work.kind === 'move' ? lag.game : lag.view)) return
+    if (rule === 'vanished') {
+      this.#noteVanished(page, work)
+      return
+    }
     const what = rule === 'undone' ? 'no longer shows' : 'is ready, has read the box or its disk, and lacks'
     const state = work.savedAt === undefined ? 'local' : 'saved'
     this.convict(rule, `${page.name} ${what} the ${state} ${describe(work)}`, work)

@@ -25,6 +25,11 @@ const logoutsPerLeave = 0.15
 const movesPerOfflineWork = 0.4
 /** What people type around a locked phone. Only a list has a chain of updates, so it comes twice. */
 const typedKinds: readonly Kind[] = ['note', 'deletion', 'own', 'shared', 'list', 'list', 'edit']
+/** The lengths of an outage of minutes, ms: below and above the 2 minutes for which the server allows after a silent one. */
+const longOutages = [70_000, 100_000, 180_000] as const
+/** The share of days in which pages stay open through such an outage. */
+const blackoutsPerDay = 0.3
+const outageKinds = ['stopped', 'stopped', 'behind-dead-proxy', 'failing box', 'failing box'] as const
 const hour = 3_600_000
 
 export class Scenes {
@@ -100,6 +105,8 @@ export class Scenes {
       if (first && second) await scene(first, second, rest)
       await this.#pause()
     }
+    this.#prng = town.world.prng.fork('blackout')
+    if (this.#prng.chance(blackoutsPerDay)) await this.#blackout()
     this.#prng = town.world.prng.fork('locked phone')
     await this.#lockedPhone()
     this.#prng = prng
@@ -273,6 +280,27 @@ export class Scenes {
     await this.#pause()
   }
 
+  /** Some people work together when an outage of minutes begins. Meanwhile each may come, work, reload or leave. */
+  async #blackout(): Promise<void> {
+    const [town, prng] = [this.#town, this.#prng]
+    const people = prng.shuffled(this.#people)
+    const tabs = await this.#gather(people.slice(0, prng.integer(1, people.length)))
+    await this.#work(tabs)
+    await this.#awaitSaved(tabs)
+    const [kind, ms, steps] = [prng.pick(outageKinds), prng.pick(longOutages), 4]
+    if (!town.hasOutage) town.fail(kind, ms)
+    for (let i = 0; i < steps; i++) {
+      const [person, until] = [prng.pick(people), town.world.now + ms / steps]
+      if (prng.chance(0.2)) for (const tab of person.tabs) town.end(tab, 'is closed')
+      await this.#work([this.#arrive(person)])
+      if (prng.chance(0.4)) await this.#leave(person)
+      await town.pass(Math.max(0, until - town.world.now))
+    }
+    await this.#work(await this.#gather(people))
+    await this.#part(people)
+    await this.#pause()
+  }
+
   /** Two people work together. Her line falls silent, she types, and she locks her phone within 2 s. The other goes on, and she wakes. */
   async #lockedPhone(): Promise<void> {
     const [town, prng] = [this.#town, this.#prng]
@@ -315,7 +343,7 @@ export class Scenes {
   /** All come with a sound network. After they have gone, a newcomer reads the box. */
   async #evening(): Promise<void> {
     const town = this.#town
-    await town.pass(settledWithin, () => !town.hasOutage && (this.#gaps?.areOver ?? true))
+    await town.pass(Math.max(...longOutages), () => !town.hasOutage && (this.#gaps?.areOver ?? true))
     for (const people of [this.#people, town.people.slice(-1)]) {
       const isLast = people !== this.#people
       await this.#gather(people, isLast)
@@ -333,11 +361,12 @@ export class Scenes {
       for (const tab of tabs) town.end(tab, 'is killed')
       await town.pass(hour)
     }
+    town.judge.dayEnds()
   }
 
   #planOutage(): void {
-    const kind = this.#prng.pick(['stopped', 'stopped', 'behind-dead-proxy', 'failing box', 'failing box'] as const)
-    const ms = this.#prng.pick([5_000, 5_000, 20_000])
+    const kind = this.#prng.pick(outageKinds)
+    const ms = this.#prng.pick([5_000, 5_000, 5_000, 5_000, 20_000, 20_000, ...longOutages])
     const fail = (): void => void (this.#town.hasOutage || this.#town.fail(kind, ms))
     if (this.#prng.chance(0.5)) fail()
     else this.#town.world.after(this.#prng.between(0, 2_000), 'outage begins', fail)

@@ -17,7 +17,7 @@ export async function soakOneDay(seed: string, options: DayOptions, trace: boole
 }
 
 /**
- * Prints the story of each rule's first `storiesMax` convictions, and one line for each further one. `deadline` is a time of
+ * Prints each day's verdict, the story of each rule's first `storiesMax` convictions, and one line for each further one. `deadline` is a time of
  * `performance.now()`. Returns whether all days have passed.
  */
 export async function soakDays(
@@ -34,10 +34,11 @@ export async function soakDays(
   for (let seed = from; seed < from + count && performance.now() < deadline; seed++) {
     const day = await runDay(seed, options)
     figures.push(day.figures)
+    console.log(`seed ${seed}: ${day.rules.join(', ') || 'ok'}`)
     if (!day.failure) continue
     failed.set(seed, day.rules)
     for (const [i, rule] of day.rules.entries())
-      console.log(seedsOf(rule).length > storiesMax ? `seed ${seed}: ${day.sentences[i]}` : `\n${day.stories[i]}\n`)
+      console.log(seedsOf(rule).length > storiesMax ? `  ${day.sentences[i]}` : `\n${day.stories[i]}\n`)
   }
   const { user, system } = process.cpuUsage(before)
   console.log(`\n${describeFigures(figures)}`)

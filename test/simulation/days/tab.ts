@@ -1,5 +1,6 @@
 /** One page of the app: it makes a person's calls, and shows the judge its screen. */
 import { Doc } from 'yjs'
+import { type Cause, openRoom } from '../../../src/app/index.js'
 import {
   ComityError,
   type Lock,
@@ -10,18 +11,20 @@ import {
   UnsentWorkError,
 } from '../../../src/index.js'
 import { type Replicated, replicate } from '../../../src/reducer/index.js'
-import { settled } from '../../../src/simulation/doubles/macrotask.js'
 import type { Prng } from '../../../src/simulation/doubles/prng.js'
 import type { MemoryPage } from '../../../src/testing/page.js'
 import { ComityProvider } from '../../../src/yjs/index.js'
-import { type App, calls, documents, sharedKey } from './calls.js'
+import { type App, calls, documents, lockOf, sharedKey } from './calls.js'
 import { storedWithin, type Witness } from './judge.js'
 import type { Hold } from './leases.js'
 import type { Saving } from './saving.js'
 import { Seat } from './table.js'
 import type { Person, Town } from './town.js'
 import { turnOptions } from './votes.js'
+import { judgeWait, type Reason, type Wait } from './waits.js'
 import { describe, isOnScreen, type Kind, type Screen, type Work } from './work.js'
+
+export const roomName = 'trip'
 
 /** The time between two looks at the screen, ms. A change of `saving` is seen at once. */
 const lookEvery = 250
@@ -74,6 +77,8 @@ export class Tab {
   readonly #joined: Promise<Room>
   /** The calls that have not settled, each with its present wait while online, ms. */
   readonly #waits = new Map<Work, number>()
+  /** Those, and all other calls that wait for no person, in their order. */
+  readonly #calls = new Set<Wait>()
   /** The promises `loaded` that have resolved. */
   readonly #loaded = new Set<Promise<unknown>>()
   readonly #providers = new Map<string, ComityProvider>()
@@ -87,6 +92,8 @@ export class Tab {
   #game: Replicated<string[], string> | undefined
   #duel: Replicated<number, number> | undefined
   #saving: Saving = 'loading'
+  /** The last one that the story has told. */
+  #cause: Cause | null = null
   /** For how long the page has run without a line, ms. */
   #cutOffFor = 0
   /** When the page last stopped for a block. True ms. */
@@ -116,13 +123,20 @@ export class Tab {
     this.page.thread.onDeath(() => {
       this.#witness.hasEnded = true
     })
-    this.#joined = this.page.join('trip', { ...town.joinOptions(), user: person.name, onWaiting() {} })
-    town.world.waitFor(town.doubles.derived)
+    const installation = this.page.install()
+    this.#joined = this.#follow('openRoom', openRoom(roomName, { ...town.roomOptions(), user: person.name }))
+    installation.dispose()
+    town.awaitKeys()
+    this.page.thread.clock.after(lookEvery, () => this.#judgeWaits())
     this.#joined.then((room) => this.#start(room, opensAll)).catch((error) => this.#rejected('join', error))
   }
 
   get isOpen(): boolean {
     return !this.page.thread.isDead
+  }
+
+  get peerId(): string | undefined {
+    return this.#room?.peerId
   }
 
   get isBusy(): boolean {
@@ -186,6 +200,13 @@ export class Tab {
     this.seat?.ended(storedUpTo)
   }
 
+  /** Ends the page with its day. `openRoom` keeps a room in memory until it has left. */
+  discard(): void {
+    this.#isLeaving = true
+    this.page.discard()
+    void this.#room?.leave()
+  }
+
   /** The page loses its line, is blocked, or sleeps. */
   goesAway(): void {
     for (const hold of this.#holds.values()) hold.awayAt ??= this.#town.world.now
@@ -221,18 +242,29 @@ export class Tab {
       }
       await Promise.all(writes)
     }
+    const wait = this.#beginWait(holds ? 'the lock desk' : 'its room', undefined, holds ? 'desk' : undefined)
+    let isWriting = false
+    wait.awaitsPeople = () => isWriting
     const hold = async (lock: Lock): Promise<void> => {
+      isWriting = true
       town.tell(`${this.name} gets the lock ${lock.name}`)
       this.#watch(lock)
       lock.addEventListener('statechange', ({ detail }) => town.tell(`${this.name}: its lock is ${detail.state}`))
       await write(lock)
+      isWriting = false
     }
     town.tell(`${this.name} ${holds ? 'asks for the lock desk' : 'begins to set its own key'}`)
     this.#sittings += 1
     this.#joined
-      .then((room) => (holds ? room.locks.request('desk', hold) : write()))
+      .then((room) => {
+        isWriting = !holds
+        return holds ? room.locks.request('desk', hold) : write()
+      })
       .catch((error) => this.#rejected('hold', error))
-      .finally(() => this.#sittings--)
+      .finally(() => {
+        this.#calls.delete(wait)
+        this.#sittings -= 1
+      })
   }
 
   /** The page has become visible, or its device has woken. */
@@ -257,8 +289,8 @@ export class Tab {
     this.#isLeaving = true
     try {
       await room.leave()
-      const forgotten = this.page.forget(room.name, { secret: town.joinOptions().secret, ifSaved: true })
-      town.world.waitFor(town.doubles.derived.then(settled))
+      const forgotten = this.page.forget(room.name, { secret: town.roomOptions().secret, ifSaved: true })
+      town.awaitKeys()
       await forgotten
     } catch (error) {
       if (error instanceof UnsentWorkError) town.tell(`${this.name} is refused the logout: ${error.message}`)
@@ -296,6 +328,7 @@ export class Tab {
     }
     judge.works.push(work)
     this.#waits.set(work, 0)
+    const wait = this.#beginWait(`${work.id} (${kind})`, work, lockOf[kind])
     return this.#joined
       .then(async (room) => {
         const isDone = await calls[kind](this.#appOf(room, fence), work)
@@ -307,8 +340,43 @@ export class Tab {
       .catch((error) => this.#rejected(kind, error, work))
       .finally(() => {
         this.#waits.delete(work)
+        this.#calls.delete(wait)
         work.typedAt = undefined
       })
+  }
+
+  #beginWait(call: string, work?: Work, lock?: string): Wait {
+    const text = `${this.name}, with ${call},`
+    const wait = { text, begunAt: this.#town.world.now, work, lock, silentFor: 0, desertedFor: 0 }
+    this.#calls.add(wait)
+    return wait
+  }
+
+  #follow<T>(call: string, result: Promise<T>, awaitsPeople = (): boolean => false): Promise<T> {
+    const wait = Object.assign(this.#beginWait(call), { awaitsPeople })
+    return result.finally(() => this.#calls.delete(wait))
+  }
+
+  #judgeWaits(): void {
+    if (this.#isLeaving) return
+    // The doubles have no `navigator`, from which the status line learns that its browser is offline.
+    const cause = this.#town.isOffline(this.person) ? 'offline' : this.#room ? this.#town.causeOf(this.#room) : null
+    if (cause !== this.#cause && this.#calls.size > 0) this.#town.tell(`${this.name} gives the reason "${cause}"`)
+    if (this.#calls.size > 0) this.#cause = cause
+    if (this.frozenAt === undefined)
+      for (const wait of this.#calls)
+        judgeWait(this.#town.judge, wait, cause ? 'cause' : this.#holderFor(wait), lookEvery)
+    this.page.thread.clock.after(lookEvery, () => this.#judgeWaits())
+  }
+
+  #holderFor(wait: Wait): Reason {
+    if (wait.awaitsPeople?.()) return 'holder'
+    const holder = wait.lock && this.#room?.locks.observe(wait.lock).current.holder
+    if (!holder) return null
+    const tab = this.#town.presentPage(holder)
+    const first = tab && [...tab.#calls].find(({ lock }) => lock === wait.lock)
+    if (first === wait) return null
+    return first ? 'holder' : 'absent holder'
   }
 
   #noteCompany(): void {
@@ -349,6 +417,9 @@ export class Tab {
       view.subscribe(() => {})
       this.#await(view.loaded)
     }
+    for (const name of ['desk', ...Object.values(lockOf)]) room.locks.observe(name).subscribe(() => {})
+    // A bar follows the status line from the start.
+    this.#town.causeOf(room)
     this.#readViews = () => ({
       store: this.#loaded.has(store.loaded) ? store.current : undefined,
       variables: new Map(variables.flatMap((one) => (this.#loaded.has(one.loaded) ? [[one.name, one.current]] : []))),
@@ -376,6 +447,7 @@ export class Tab {
       judge: town.judge,
       now: () => town.world.now,
       tell: (text) => town.tell(`${this.name} ${text}`),
+      follows: (...call) => this.#follow(...call),
       threw: (error) => this.#rejected('table', error),
     })
     if (this.#tablePrng.chance(atTable.places)) this.seat.takePlace()
@@ -395,7 +467,9 @@ export class Tab {
     const unmerged = room.unmerged.current.filter(({ reason }) => reason !== 'pending')
     this.#town.tell(`${this.name} dismisses the conflicts of ${unmerged.map(({ key }) => key).join(', ')}`)
     this.#town.judge.dismissed({ unmerged })
-    room.dismiss(unmerged.map(({ id }) => id)).catch((error) => this.#rejected('dismiss', error))
+    this.#follow('dismiss', room.dismiss(unmerged.map(({ id }) => id))).catch((error) =>
+      this.#rejected('dismiss', error),
+    )
   }
 
   #tick(): void {

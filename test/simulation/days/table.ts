@@ -1,5 +1,4 @@
 /** A barrier with the defaults of `openRoom`, at which several people have places, and the judge's rules about it (S19, X10). */
-import { peerOf } from '../../../src/client/entry-peer.js'
 import { type BarrierView, ComityError, type Party, type Room } from '../../../src/index.js'
 import type { Judge, Witness } from './judge.js'
 import { roundIn } from './votes.js'
@@ -26,6 +25,8 @@ export interface Player {
   readonly judge: Pick<Judge, 'convict' | 'keptMoves'>
   now(): number
   tell(text: string): void
+  /** Has the judge follow a call. `awaitsPeople`: whether the page shows that the call waits for them. */
+  follows<T>(call: string, result: Promise<T>, awaitsPeople: () => boolean): Promise<T>
   /** A call has rejected with an error that is not Comity's. */
   threw(error: unknown): void
 }
@@ -43,7 +44,6 @@ export class Seat {
   #lacksSince: number | undefined
 
   constructor(room: Room, player: Player) {
-    peerOf(room).connection.countsUsers = true
     this.#room = room
     this.#player = player
     this.#barrier.observe().subscribe(() => {})
@@ -57,8 +57,10 @@ export class Seat {
   takePlace(): void {
     if (this.#isJoining || (this.#party && !this.#party.signal.aborted)) return
     this.#isJoining = true
-    this.#barrier
-      .join()
+    // A newcomer to a round that has begun may have to wait for its end.
+    const hasBegun = (): boolean => this.#barrier.observe().current.parties.some(({ state }) => state === 'arrived')
+    this.#player
+      .follows('its place at the table', this.#barrier.join(), hasBegun)
       .then((party) => {
         this.#party = party
         this.#player.tell('has a place at the table')

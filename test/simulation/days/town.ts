@@ -1,5 +1,6 @@
 /** The people of a day with their phones, and all that can happen to those and to the server. */
-import type { JoinOptions, Room } from '../../../src/index.js'
+import type { Cause, OpenRoomOptions } from '../../../src/app/index.js'
+import { type Room, roomAddress } from '../../../src/index.js'
 import type { Line } from '../../../src/simulation/doubles/device.js'
 import { settled } from '../../../src/simulation/doubles/macrotask.js'
 import type { Planned, World } from '../../../src/simulation/doubles/world.js'
@@ -10,7 +11,7 @@ import { Judge } from './judge.js'
 import { lease } from './leases.js'
 import type { Saving } from './saving.js'
 import { Story } from './story.js'
-import { Tab } from './tab.js'
+import { roomName, Tab } from './tab.js'
 import type { Work } from './work.js'
 
 /** The times are true ms. */
@@ -31,7 +32,8 @@ export type Outage = 'stopped' | 'behind-dead-proxy' | 'failing box'
 
 export interface TownOptions {
   readonly names: readonly string[]
-  joinOptions(): JoinOptions & { readonly secret: string }
+  roomOptions(): OpenRoomOptions & { readonly secret: string }
+  causeOf(room: Room): Cause | null
   savingOf(room: Room): Saving
 }
 
@@ -58,17 +60,22 @@ export class Town {
   readonly people: readonly Person[]
   /** By browser, when a page of it was first ready. True ms. */
   readonly firstReady: Map<string, number> = new Map()
-  readonly joinOptions: TownOptions['joinOptions']
+  readonly roomOptions: TownOptions['roomOptions']
+  readonly causeOf: TownOptions['causeOf']
   readonly savingOf: TownOptions['savingOf']
+  /** Also those that have ended. */
+  readonly #tabs: Tab[] = []
+  #awaitedKeys: Promise<unknown> | undefined
   /** The last outage. `until` is true ms. */
   #outage: { readonly until: number } = { until: Number.NEGATIVE_INFINITY }
   /** All pages have read the box since its last long failure, from this time on. */
   #boxReadFrom = 0
 
-  constructor(world: World, { names, joinOptions, savingOf }: TownOptions) {
+  constructor(world: World, { names, roomOptions, causeOf, savingOf }: TownOptions) {
     const prng = world.prng.fork('town')
     this.world = world
-    this.joinOptions = joinOptions
+    this.roomOptions = roomOptions
+    this.causeOf = causeOf
     this.savingOf = savingOf
     this.story = new Story(world)
     this.judge = new Judge({ now: () => world.now, tell: (line, work) => this.tell(line, work) })
@@ -80,6 +87,7 @@ export class Town {
       return { name, browser: name, tabs: [], pages: 0, works: 0, asleepSince: null, gapEnd: null }
     })
     world.check(() => {
+      if (this.doubles.derived !== this.#awaitedKeys) this.awaitKeys()
       for (const { tabs } of this.people) for (const tab of tabs) if (tab.page.thread === world.active) tab.follow()
       this.judge.leases.read(this.#running.flatMap((tab) => tab.readHolds()).sort((a, b) => a.grantedAt - b.grantedAt))
     })
@@ -115,9 +123,36 @@ export class Town {
     return this.world.run(ms, until)
   }
 
+  /** Keys are derived in real time, in the order of the calls, and `openRoom` makes several. No event happens meanwhile. */
+  awaitKeys(): void {
+    const derive = async (): Promise<void> => {
+      do {
+        this.#awaitedKeys = this.doubles.derived
+        await roomAddress(roomName, this.roomOptions().secret)
+        await settled()
+      } while (this.doubles.derived !== this.#awaitedKeys)
+    }
+    this.world.waitFor(derive())
+  }
+
+  /** The page of that peer, if it is awake and has its line. */
+  presentPage(peerId: string): Tab | undefined {
+    return this.#running.find((tab) => tab.peerId === peerId && !tab.isBlocked && this.hasLine(tab.person))
+  }
+
+  /** Ends all pages. */
+  close(): void {
+    for (const tab of this.#tabs) tab.discard()
+  }
+
   /** Whether her phone is awake, and reaches signaling. */
   isOnline({ name }: Person): boolean {
     return this.doubles.internet.serves(this.doubles.idOf(name))
+  }
+
+  /** Whether her browser knows that it has no network. */
+  isOffline(person: Person): boolean {
+    return this.#lineOf(person) === 'offline'
   }
 
   hasLine(person: Person): boolean {
@@ -141,6 +176,7 @@ export class Town {
   open(person: Person, opensAll = false): Tab {
     const tab = new Tab(this, person, `${person.name}'s page ${++person.pages}`, opensAll)
     person.tabs.push(tab)
+    this.#tabs.push(tab)
     this.tell(`${tab.name} opens`)
     this.judge.leases.disturbed(arrivesWithin)
     return tab

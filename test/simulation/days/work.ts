@@ -48,8 +48,8 @@ export interface Work {
   isDismissed?: true
   /** Another browser has voted during its call. Otherwise a win is in the box once its call has resolved. */
   hadCompany?: true
-  /** Its history has ended while the box failed, which the manual names as a limit. */
-  isExcused?: true
+  /** When its history ended while the box failed. It may then become a conflict, until a page shows it as saved again. */
+  mergedAt?: number | undefined
 }
 
 /** What a page shows. A part is absent if the page has not opened or loaded it. */
@@ -60,6 +60,11 @@ export interface Screen {
   readonly moves?: readonly string[] | undefined
   readonly unmerged?: readonly Pick<Unmerged, 'kind' | 'key' | 'variable' | 'value' | 'reason'>[]
   readonly dropped?: readonly string[] | undefined
+}
+
+/** Whether the manual lets this saved work be listed, or its win be repeated. */
+export function isExcused({ mergedAt }: Work): boolean {
+  return mergedAt !== undefined
 }
 
 export function isWin({ kind }: Work): boolean {

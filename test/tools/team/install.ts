@@ -1,8 +1,7 @@
 /** Two ways to a team's app with today's sources. Both need a built `dist`. */
-import { existsSync } from 'node:fs'
+import { cpSync, existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../../../scripts/tree.js'
-import { copyTree, removeTree } from '../../../src/command/trees.js'
 import { pack } from '../pack.js'
 import type { Project } from '../project.js'
 
@@ -18,8 +17,8 @@ export function refreshApp(app: string): string {
   if (!existsSync(join(app, 'node_modules/better-auth')))
     throw new TypeError(`COMITY_TEAM_APP: expected an installed app of comity create --team, got ${app}`)
   const library = join(app, 'node_modules/comity/dist')
-  removeTree(library)
-  copyTree(join(root, 'dist'), library)
-  copyTree(join(root, 'starter/team'), app)
+  rmSync(library, { recursive: true, force: true })
+  cpSync(join(root, 'dist'), library, { recursive: true })
+  cpSync(join(root, 'starter/team'), app, { recursive: true })
   return app
 }

@@ -1,4 +1,5 @@
 /** The summary's lock after a meeting, and while the server is down. */
+import type { Page } from '@playwright/test'
 import { expect } from '../desk.js'
 import { linkedDirectly } from './links.js'
 import type { Office } from './office.js'
@@ -66,7 +67,10 @@ export async function endAMeeting({ start, stop, open, freeze }: Office): Promis
     await shows(dee, text)
 }
 
-/** A draft outlasts a reload and a take-over. A summary that was saved on a train is shown beside that of the office. */
+/**
+ * A draft outlasts a reload and a take-over, and replaces no later summary unasked. A summary that was saved on a train
+ * is shown beside that of the office.
+ */
 export async function keepEachSummary({ start, stop, open }: Office): Promise<void> {
   await start()
   let ann = await open('ann', '/')
@@ -87,6 +91,7 @@ export async function keepEachSummary({ start, stop, open }: Office): Promise<vo
   await expect(field(bob, 'Summary')).toHaveValue('Half a thought')
   await saveSummary(bob, 'A whole thought')
   for (const text of ['A whole thought', 'Saved on the server']) await shows(ann, text)
+  await outdateADraft(ann, bob)
   await close(ann)
 
   await stop('SIGKILL')
@@ -107,4 +112,40 @@ export async function keepEachSummary({ start, stop, open }: Office): Promise<vo
   await press(bob, 'Save')
   await shows(ann, 'From the train')
   await expect(bob.getByText('Another summary')).toBeHidden()
+}
+
+/** Bob saves a summary while Ann has a draft. Neither his take-over nor her "Save" replaces it before she has answered. */
+async function outdateADraft(ann: Page, bob: Page): Promise<void> {
+  const question = 'Your draft may lack changes of the summary above'
+  await press(ann, 'Lock and edit')
+  await field(ann, 'Summary').fill('Her old draft')
+  await ann.reload()
+  await press(bob, 'Lock and edit')
+  await saveSummary(bob, 'His newer text')
+  await press(ann, 'Lock and edit')
+  await shows(bob, 'Ann is editing.')
+  await press(bob, 'Lock and edit')
+  await press(bob, 'Take over')
+  await expect(field(bob, 'Summary')).toHaveValue('His newer text')
+  await press(bob, 'Cancel')
+  await shows(ann, question)
+  await press(ann, 'Lock and edit')
+  await expect(ann.getByRole('button', { name: 'Save', exact: true })).toBeDisabled()
+  await press(ann, 'Keep both')
+  await press(ann, 'Save')
+  await shows(bob, 'His newer text Her old draft')
+  await shows(ann, 'Saved on the server')
+
+  // The app of 0.16.0 has stored a draft as its text alone.
+  await ann.evaluate(
+    (key) => localStorage.setItem(key, 'A draft without a base'),
+    `draft/${ann.url().split('/').at(-1)}`,
+  )
+  await ann.reload()
+  await shows(ann, question)
+  await press(ann, 'Go on with my draft')
+  await press(ann, 'Lock and edit')
+  await press(ann, 'Save')
+  await shows(bob, 'A draft without a base')
+  await shows(ann, 'Saved on the server')
 }

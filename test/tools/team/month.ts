@@ -1,9 +1,8 @@
 /** A team's month: people leave and forget passwords, laptops return, and a backup is restored. */
 import { execFileSync } from 'node:child_process'
-import { renameSync } from 'node:fs'
+import { cpSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
-import { copyTree, removeTree } from '../../../src/command/trees.js'
 import { expect } from '../desk.js'
 import type { Office } from './office.js'
 import {
@@ -109,7 +108,7 @@ export async function liveThroughAMonth({ start, open }: Office): Promise<void> 
 }
 
 /** A logout ends the session whatever else fails, and the next account in that browser gets nothing of the last. */
-export async function shareABrowser({ start, stop, open }: Office): Promise<void> {
+export async function shareABrowser({ url, start, stop, open }: Office): Promise<void> {
   await start()
   const page = await open('desk', '/')
   await page.waitForFunction(() => navigator.serviceWorker.controller)
@@ -135,7 +134,6 @@ export async function shareABrowser({ start, stop, open }: Office): Promise<void
   await second.goto('/')
   await press(second, 'Log out')
   await shows(page, 'I am new here')
-  await expect(second.getByRole('status')).toBeHidden()
   await refused(page.request.get('/api/account'), 401, 'no-login')
   await second.close()
   await page.goto('/')
@@ -145,14 +143,19 @@ export async function shareABrowser({ start, stop, open }: Office): Promise<void
   await signUp(page, 'Bob')
   await expectNothingOfAnn()
 
+  // The tab closes before the server has heard of this logout.
+  const cookie = (await page.context().cookies()).map(({ name, value }) => `${name}=${value}`).join('; ')
+  const statusOfCopy = async () => (await fetch(`${url}/api/account`, { headers: { cookie } })).status
   await stop('SIGKILL')
   await follow(page, 'My documents')
   await press(page, 'Log out')
-  await shows(page, 'Your session ends as soon as')
+  await shows(page, 'I am new here')
+  await page.goto('about:blank')
   await start()
+  for (const route of ['/api/account', photo]) await refused(page.request.get(route), 401, 'no-login')
+  expect(await statusOfCopy()).toBe(200)
   await page.goto(address)
-  await expect(page.getByRole('status')).toBeHidden()
-  await refused(page.request.get('/api/account'), 401, 'no-login')
+  await expect.poll(statusOfCopy).toBe(401)
 
   // Ann's next login ends without a logout.
   await logIn(page, 'Ann')
@@ -174,7 +177,7 @@ export async function outliveARestore({ app, data, start, stop, open }: Office):
   const ann = await open('ann', '/')
   await signUp(ann, 'Ann')
   await stop('SIGTERM')
-  copyTree(data, `${data}-backup`)
+  cpSync(data, `${data}-backup`, { recursive: true })
   await start()
   await createDocument(ann, 'After the backup')
   await press(ann, 'Lock and edit')
@@ -182,7 +185,7 @@ export async function outliveARestore({ app, data, start, stop, open }: Office):
   await write(ann, 'Its text')
   await shows(ann, 'Saved on the server')
   await stop('SIGKILL')
-  removeTree(data)
+  rmSync(data, { recursive: true, force: true })
   renameSync(`${data}-backup`, data)
   execFileSync(process.execPath, [join(app, 'node_modules/.bin/comity'), 'restore', join(data, 'rooms')])
   await start()

@@ -38,6 +38,7 @@ export async function inOffice(app: string, work: (office: Office) => Promise<vo
   const browsers = new Map<string, BrowserContext>()
   const frozen = new Map<BrowserContext, number>()
   const errors: Error[] = []
+  const warnings: string[] = []
   let server: ChildProcess | null = null
   let log = ''
 
@@ -63,6 +64,7 @@ export async function inOffice(app: string, work: (office: Office) => Promise<vo
     await browser.addInitScript(listConnections)
     const page = browser.pages()[0] ?? (await browser.newPage())
     page.on('pageerror', (error) => errors.push(error)).on('dialog', answerDialog)
+    page.on('console', (message) => message.type() === 'warning' && warnings.push(`${person} warns: ${message.text()}`))
     await page.goto(address)
     return page
   }
@@ -75,7 +77,7 @@ export async function inOffice(app: string, work: (office: Office) => Promise<vo
     await work({ app, data, url, start, stop, open, freeze, log: () => log })
     expect(errors).toEqual([])
   } catch (error) {
-    const lines = [(error as Error).stack, ...errors, `The server: ${log}`]
+    const lines = [(error as Error).stack, ...errors, ...warnings, `The server: ${log}`]
     for (const [person, browser] of browsers) {
       for (const page of frozen.has(browser) ? [] : browser.pages())
         lines.push(`${person}: ${JSON.stringify(await page.innerText('body').catch(String))}`)

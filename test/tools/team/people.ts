@@ -52,7 +52,6 @@ export async function signUp(page: Page, name: string, email = `${name}@example.
   const code = setupCodes.get(origin)
   setupCodes.delete(origin)
   if (code) await field(page, 'Setup code').fill(code)
-  else if (!isInvited) await press(page, 'I am new here')
   await field(page, 'Name').fill(name)
   await field(page, 'Email').fill(email)
   await field(page, 'Password').fill(password)

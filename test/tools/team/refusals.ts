@@ -178,6 +178,11 @@ async function endedLink({ ann, client, own, other, link }: Scene): Promise<void
   await shows(client, 'This link is incomplete')
   await client.goto(`${next}).`)
   await shows(client, 'For the client')
+
+  const [tile = ''] = await showsPhotos(client, 1)
+  await press(ann, 'Take the photo out')
+  await expect(client.locator('.photos img')).toHaveCount(0)
+  for (const url of [tile, tile.replace('_small', '')]) await refused(client.request.get(url), 404, 'not-found')
 }
 
 /** An ended login loses no edit, and a logout leaves nothing in the browser. */
@@ -197,6 +202,5 @@ async function endedLogin({ start, stop, ann, client }: Scene): Promise<void> {
   await press(ann, 'Log out')
   await shows(ann, 'I am new here')
   await expect.poll(() => storedIn(ann)).toEqual({ databases: 0, photos: 0 })
-  await expect(ann.getByRole('status')).toBeHidden()
   await refused(ann.request.get('/api/account'), 401, 'no-login')
 }

@@ -7,7 +7,10 @@ import { HostWatches } from './watches.js'
 /** An optimistic view of one key, whose writes never settle. */
 function open() {
   const predictions = new Predictions()
-  const watches = new HostWatches(() => {})
+  const watches = new HostWatches(
+    () => {},
+    () => {},
+  )
   let shown: ShownRecord | null | undefined
   predictions.watch(watches, { type: 'store', key: 'k' }, ([changed]) => {
     shown = changed?.[1]

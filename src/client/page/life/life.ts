@@ -1,7 +1,7 @@
 /** One life of a page's peer: its part of the worker, an identity, the life lock, and links (L1, L3). */
 
 import type { Goodbye, MemberRecord } from '../../../contract/messages.js'
-import type { Claimed } from '../../../contract/protocol.js'
+import type { Claimed, Proposal } from '../../../contract/protocol.js'
 import type { Failure } from '../../../shared/failure.js'
 import { errorOf } from '../../error-of.js'
 import { type Joining, localNameOf } from '../../options.js'
@@ -21,6 +21,8 @@ export class PageLife {
   links: PageLinks | null = null
   /** The links of a first visit, while its worker loads. They have no owner yet, so they only tell what signaling shows. */
   early?: PageLinks
+  /** The ids that the app has already, if its room has opened early (R4). */
+  proposal: Proposal | undefined
   /** What the worker has prepared for the page's last moment (M1). */
   goodbyes: readonly Goodbye[] = []
   /** Null without a disk, and until this life has an identity. */

@@ -1,4 +1,5 @@
 /** Tells why the browser has closed a database or aborted a write: it went to sleep, or the site's data was cleared (L3). */
+import { openPageDatabase } from '../../../shared/page-database.js'
 
 /** The pauses before further tries, ms. A phone that wakes up may need a second or two to start WebKit's network process. */
 const pauses = [100, 400, 1_000]
@@ -26,20 +27,7 @@ export async function isStillStored(
 async function opens(ending: string): Promise<boolean> {
   const name = (await indexedDB.databases()).find(({ name }) => name?.endsWith(ending))?.name
   if (!name) return false
-  return new Promise((resolve, reject) => {
-    const request = indexedDB.open(name)
-    request.onupgradeneeded = () => {
-      request.transaction?.abort()
-      resolve(false)
-    }
-    request.onsuccess = () => {
-      request.result.close()
-      resolve(true)
-    }
-    request.onerror = (event) => {
-      // Firefox would report it to the page as an uncaught error.
-      event.preventDefault()
-      reject(request.error)
-    }
-  })
+  const database = await openPageDatabase(name)
+  database?.close()
+  return database !== undefined
 }

@@ -9,7 +9,7 @@ import type { Joining } from '../../options.js'
 import type { PageNetwork, PageNetworkEvents } from './network.js'
 import { browserNetwork, type LinksPort, type NetworkIdentity, type NetworkPlatform } from './network-platform.js'
 
-type Open = (
+export type Open = (
   identity: NetworkIdentity,
   port: LinksPort,
   events: PageNetworkEvents,
@@ -44,10 +44,10 @@ export class EarlyNetwork {
   /** What waits for the worker, in order. */
   readonly #waiting: ((owner: Owner) => void)[] = []
 
-  /** The network closes if the life has `ended` before `adopt`. */
-  constructor(open: Open, ended: AbortSignal) {
-    browserId ??= randomText()
-    this.proposal = { peerId: randomText(), browserId }
+  /** The network closes if the life has `ended` before `adopt`. `known`: the ids that the app has already. */
+  constructor(open: Open, ended: AbortSignal, known?: Proposal) {
+    browserId ??= known?.browserId ?? randomText()
+    this.proposal = known ?? { peerId: randomText(), browserId }
     this.#port = {
       onended: null,
       onpacket: null,

@@ -153,6 +153,36 @@ describe('[N3] a new history', () => {
     expect(await found).toBe(expected)
   })
 
+  it('does not wait for a relayed member that has fallen silent during an attempt that it had answered', async () => {
+    const [a, b] = pair()
+    const find = () => {
+      const found = a.unreached.findMember(['other'])
+      vi.advanceTimersByTime(2_000)
+      return found
+    }
+    Object.assign(b.is, { deaf: true, negotiating: true })
+    a.unreached.reached(['other'])
+    a.unreached.reached([])
+    expect([await find(), a.unreached.stateOf('other')]).toEqual([null, 'silent'])
+    a.unreached.receive('other', 'the answer to a later attempt')
+    expect(await find()).toBe('other')
+  })
+
+  it('takes no signal for a sign of life that came while the relay still reached its sender', async () => {
+    const [a, b] = pair()
+    Object.assign(b.is, { deaf: true, negotiating: true })
+    a.is.linked = true
+    a.unreached.update()
+    a.unreached.reached(['other'])
+    a.unreached.receive('other', 'the answer to an attempt')
+    a.is.linked = false
+    a.unreached.update()
+    a.unreached.reached([])
+    const found = a.unreached.findMember(['other'])
+    vi.advanceTimersByTime(2_000)
+    expect(await found).toBe(null)
+  })
+
   it.each([
     ['does not wait for a sleeping member whose offer has waited in the socket', 0, null, 'silent'],
     ['waits for a slow member that answers an attempt later', 1_500, 'other', 'connecting'],

@@ -64,6 +64,8 @@ export class Unreached {
   #timer: { cancel(): void } | null = null
   /** The peers whose attempt may date from this page's sleep. Null while signals of that time still arrive. */
   #stale: Set<string> | null = new Set()
+  /** The peers that have sent no signal since a link last reached them. A relayed peer has an old attempt most of the time. */
+  #quiet = new Set<string>()
 
   constructor(options: UnreachedOptions) {
     this.#options = options
@@ -102,6 +104,7 @@ export class Unreached {
 
   /** Accepts any signal. True if it was a probe or its reply. */
   receive(from: string, text: string): boolean {
+    if (this.#outages.has(from)) this.#quiet.delete(from)
     const message = parseProbe(text)
     if (!message) return false
     const { mesh, hasRoom, sendSignal } = this.#options
@@ -130,6 +133,7 @@ export class Unreached {
   /** A link reaches these peers, so none of them is expected back. */
   reached(peers: readonly string[]): void {
     if (peers.includes(this.#expected.peerId)) this.#expected.until = 0
+    this.#quiet = new Set([...peers, ...[...this.#quiet].filter((peerId) => this.#outages.has(peerId))])
   }
 
   /** Resolves within that many ms, 2 s at most, with one of these peers that has the room and still answers, or with null. */
@@ -165,7 +169,7 @@ export class Unreached {
   }
 
   #isAnswering(peerId: string): boolean {
-    return this.#stale?.has(peerId) === false && this.#options.mesh.isAnswering(peerId)
+    return this.#stale?.has(peerId) === false && !this.#quiet.has(peerId) && this.#options.mesh.isAnswering(peerId)
   }
 
   #look(): void {

@@ -71,6 +71,7 @@ const table: [string, Partial<WitnessFacts>, string][] = [
   ['it still fails in the draft', { ...alone, state: 'cut-off', lacksBox: true }, 'is-cut-off: wait'],
 
   ['the group is back first', { ...silent, state: 'cut-off' }, 'group-is-back: be-sure'],
+  ['only a learner is back', { ...silent, state: 'cut-off', hasVoters: false }, 'is-cut-off: wait'],
   ['signaling is back', { ...lost, state: 'cut-off' }, 'server-is-back: visit'],
   ['it goes again', { ...lost, ...silent, state: 'returning' }, 'no-server-again: cut-off'],
   ['the room is ready before the read', { state: 'returning', hasRead: false }, 'none'],

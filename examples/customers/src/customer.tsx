@@ -1,0 +1,38 @@
+import { Button, Stack, Typography } from '@mui/material'
+import { RecordBanner, useRecord } from 'comity/records/react'
+import { useForm } from 'react-hook-form'
+import { useNavigate, useParams } from 'react-router'
+import type { Customer } from '../server/shapes.ts'
+import { api } from './api.ts'
+import { blank, Fields } from './fields.tsx'
+import { customers } from './records.ts'
+
+/** One customer's form, with Save and Cancel. */
+export function CustomerPage() {
+  const { id = '' } = useParams()
+  const navigate = useNavigate()
+  const form = useForm<Customer>({ defaultValues: blank })
+  const record = useRecord(customers, id, form)
+  const disabled = !record.mayEdit
+  const remove = () => confirm('Delete this customer?') && api.delete(id).then(() => navigate('/'), alert)
+  return (
+    <Stack component="form" spacing={2} onSubmit={form.handleSubmit(record.save)} noValidate>
+      <Typography variant="h5" component="h1">
+        Customer {id}
+      </Typography>
+      <RecordBanner record={record} />
+      <Fields control={form.control} disabled={disabled} />
+      <Stack direction="row" spacing={1} useFlexGap>
+        <Button type="submit" variant="contained" disabled={disabled}>
+          Save
+        </Button>
+        <Button onClick={record.discard} disabled={disabled}>
+          Cancel
+        </Button>
+        <Button color="error" onClick={remove} disabled={disabled} sx={{ ml: 'auto' }}>
+          Delete
+        </Button>
+      </Stack>
+    </Stack>
+  )
+}

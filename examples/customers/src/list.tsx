@@ -1,0 +1,52 @@
+import { Chip, Link, Table, TableBody, TableCell, TableHead, TableRow, Typography } from '@mui/material'
+import { useObservable } from 'comity/react'
+import { Link as RouterLink, useLoaderData } from 'react-router'
+import type { Summary } from '../server/shapes.ts'
+import { customers } from './records.ts'
+
+/** The company's customers, and who is on which. */
+export function ListPage() {
+  const list = useLoaderData<Summary[]>()
+  return (
+    <>
+      <Typography variant="h5" component="h1" gutterBottom>
+        Customers
+      </Typography>
+      <Table size="small" sx={{ 'td, th': { px: 1 }, '.MuiChip-root': { m: 0.25 } }}>
+        <TableHead>
+          <TableRow>
+            <TableCell>Name</TableCell>
+            <TableCell>Status</TableCell>
+            <TableCell width="35%">Open now</TableCell>
+          </TableRow>
+        </TableHead>
+        <TableBody>
+          {list.map(({ id, name, status }) => (
+            <TableRow key={id} hover>
+              <TableCell>
+                <Link component={RouterLink} to={`/customers/${id}`}>
+                  {name}
+                </Link>
+              </TableCell>
+              <TableCell>{status}</TableCell>
+              <People id={id} />
+            </TableRow>
+          ))}
+        </TableBody>
+      </Table>
+    </>
+  )
+}
+
+function People({ id }: { id: string }) {
+  const { editor, viewers = [], draft } = useObservable(customers.observe()).get(id) ?? {}
+  return (
+    <TableCell>
+      {editor && <Chip size="small" color="primary" label={`${editor.name} is editing`} />}
+      {viewers.map(({ user, name }) => (
+        <Chip key={user} size="small" label={name} />
+      ))}
+      {draft && <Chip size="small" variant="outlined" label="Your draft" />}
+    </TableCell>
+  )
+}

@@ -1,0 +1,97 @@
+/** The banner's questions about fields that overlap. A page loads this with its first question. */
+import { button, element, fill } from '../app/bar/dom.js'
+import { addStyle } from './style.js'
+import type { FieldConflict, RecordActions } from './types.js'
+import type { BannerWords } from './words.js'
+
+type Keep = Parameters<RecordActions['answer']>[1]
+
+interface Question {
+  readonly field: string
+  readonly title: string
+  readonly values: readonly (readonly [term: string, value: string])[]
+  readonly answers: readonly (readonly [label: string, keep: Keep])[]
+}
+
+const style = `
+fieldset { margin-block: 6px; padding: 0; padding-inline-end: 6px; border: 0 }
+fieldset + fieldset { margin-top: 14px }
+legend { padding: 0; font-weight: 600 }
+dl { display: grid; grid-template-columns: auto 1fr; gap: 6px 10px; align-items: baseline; margin-block: 6px 8px }
+dd { padding: 4px 10px; border-radius: 6px; background: #8882; white-space: pre-wrap; unicode-bidi: plaintext }
+`
+
+const drawn = /* @__PURE__ */ new WeakMap<HTMLElement, string>()
+
+/** Leaves `parent` alone if it has these questions, so that a button keeps its focus. */
+export function drawQuestions(
+  parent: HTMLElement,
+  conflicts: readonly FieldConflict[],
+  words: BannerWords,
+  answer: RecordActions['answer'],
+): void {
+  const shadow = parent.getRootNode() as ShadowRoot
+  if (!drawn.has(parent)) addStyle(shadow, style)
+  const page = shadow.host.getRootNode() as ParentNode
+  const questions = conflicts.map((conflict) => questionOf(conflict, labelOf(conflict.field, page), words))
+  const signature = JSON.stringify(questions)
+  if (signature !== drawn.get(parent)) fill(parent, ...questions.map((question) => draw(question, answer)))
+  drawn.set(parent, signature)
+}
+
+function questionOf(
+  { field, theirs, mine, isOwn, mayKeepBoth }: FieldConflict,
+  label: string,
+  words: BannerWords,
+): Question {
+  const show = (value: unknown): string => words.value(inWords(value), value, field)
+  return {
+    field,
+    title: words.field(label, field),
+    values: [
+      [isOwn ? words.earlier : words.theirs, show(theirs)],
+      [words.mine, show(mine)],
+    ],
+    answers: [
+      [isOwn ? words.keepEarlier : words.keepTheirs, 'theirs'],
+      [words.keepMine, 'mine'],
+      ...(mayKeepBoth ? ([[words.keepBoth, 'both']] as const) : []),
+    ],
+  }
+}
+
+function draw({ field, title, values, answers }: Question, answer: RecordActions['answer']): HTMLElement {
+  const rows = values.flatMap(([term, value]) => [element('dt', '', term), element('dd', '', value)])
+  const choices = element('div', 'buttons', ...answers.map(([label, keep]) => button(label, () => answer(field, keep))))
+  const question = element('fieldset', '', element('legend', '', title), element('dl', '', ...rows), choices)
+  question.setAttribute('part', 'question')
+  return question
+}
+
+/** The label of the control with that name, or else the name in words. */
+function labelOf(field: string, page: ParentNode): string {
+  const controls = [...page.querySelectorAll<HTMLInputElement>('input,select,textarea')].filter(
+    ({ name }) => name === field,
+  )
+  const [control = null] = controls
+  // The label of a radio names only its own value.
+  const label = controls.length > 1 ? control?.closest('fieldset')?.querySelector('legend') : control?.labels?.[0]
+  // A label may contain its control, whose text is no part of it.
+  const texts = [...(label?.childNodes ?? [])].map((node) => (node.contains(control) ? '' : node.textContent))
+  const words = field
+    .replace(/([a-z])([A-Z])/g, '$1 $2')
+    .replace(/[_-]+/g, ' ')
+    .toLowerCase()
+  return texts.join('').replace(/^\s+|[\s*:]+$/g, '') || words.charAt(0).toUpperCase() + words.slice(1)
+}
+
+/** A list of objects has a line for each. Their ids mean nothing to a person. */
+function inWords(value: unknown): string {
+  if (typeof value === 'boolean') return value ? 'Yes' : 'No'
+  if (value instanceof Date) return value.toLocaleString()
+  if (typeof value !== 'object' || value === null) return `${value ?? ''}` || '(empty)'
+  const entries = Object.entries(value).filter(([, one]) => one !== null && one !== '')
+  const parts = entries.filter(([name]) => name !== 'id' || entries.length === 1).map(([, one]) => one)
+  const hasRows = Array.isArray(value) && parts.some((one) => typeof one === 'object')
+  return parts.map(inWords).join(hasRows ? '\n' : ', ') || '(empty)'
+}

@@ -1,0 +1,89 @@
+import { useEffect, useMemo, useRef, useState } from 'react'
+import { typeOf } from '../../client/arguments.js'
+
+import { RecordError } from '../errors.js'
+
+import type { FormAdapter, HookForm, OpenRecord, RecordActions, RecordState, Records } from '../types.js'
+
+/** The state of a record with its actions. */
+export interface RecordView extends RecordState, RecordActions {}
+
+/** The ref of a `<form>`. */
+interface FormRef {
+  readonly current: HTMLFormElement | null
+}
+
+const opening: RecordState = {
+  status: 'loading',
+  mayEdit: false,
+  draft: null,
+  isStored: true,
+  hasLock: false,
+  isConnected: true,
+  editor: null,
+  viewers: [],
+  asker: null,
+  isAsking: false,
+  mayTakeOver: false,
+  notice: null,
+  conflicts: [],
+  error: null,
+}
+
+const notOpen: RecordActions = {
+  save: () => Promise.reject(new RecordError('backend', 'The record has not loaded.')),
+  discard() {},
+  ask() {},
+  withdraw() {},
+  takeOver() {},
+  handOver() {},
+  decline() {},
+  async answer() {},
+}
+
+/**
+ * Opens the record in the form while the component is mounted, as `records.open` does. `form` is the result of `useForm`,
+ * the ref of a `<form>` that the same render has, or `{ get, set, subscribe }`, which may be a new object in each render.
+ * Never suspends, and needs no provider. Throws `TypeError` or `RangeError` for wrong arguments.
+ */
+export function useRecord<V, I>(records: Records<V, I>, id: NoInfer<I>, form: NoInfer<FormAdapter<V>>): RecordView
+export function useRecord<V, I>(
+  records: Records<V, I>,
+  id: NoInfer<I>,
+  form: HookForm | HTMLFormElement | FormRef,
+): RecordView
+export function useRecord<V, I>(records: Records<V, I>, id: I, form: object): RecordView {
+  if (typeof records?.open !== 'function')
+    throw new TypeError(`records: expected the result of recordsOf(), got ${typeOf(records)}`)
+  const latest = useRef(form as FormAdapter<V>)
+  useEffect(() => {
+    latest.current = form as FormAdapter<V>
+  })
+  const adapter = useMemo(
+    (): FormAdapter<V> => ({
+      get: () => latest.current.get(),
+      set: (values) => latest.current.set(values),
+      subscribe: (listener) => latest.current.subscribe(listener),
+    }),
+    [],
+  )
+  const { control, get, set, subscribe } = Object(form)
+  const isAdapter = [get, set, subscribe].every((one) => typeof one === 'function')
+  // `useFormContext` gives a new object in each render, with the same `control`.
+  const stable = useMemo(() => (isAdapter ? adapter : form), [isAdapter ? adapter : (control ?? form)])
+  const key = useMemo(() => ({ records, id, form: stable }), [records, id, stable])
+  const [shown, setShown] = useState<{ key: unknown; record: OpenRecord; state: RecordState }>()
+
+  useEffect(() => {
+    const isRef = Object.hasOwn(Object(key.form), 'current') && !(key.form instanceof Element)
+    const record = key.records.open(key.id, (isRef ? (key.form as FormRef).current : key.form) as HTMLFormElement)
+    record.subscribe((state) => setShown({ key, record, state }))
+    return record.close
+  }, [key])
+
+  const { record = notOpen, state = opening } = shown?.key === key ? shown : {}
+  return useMemo(() => {
+    const { save, discard, ask, withdraw, takeOver, handOver, decline, answer } = record
+    return { ...state, save, discard, ask, withdraw, takeOver, handOver, decline, answer }
+  }, [record, state])
+}

@@ -1,0 +1,112 @@
+/** `recordsOf`: checks its arguments, and joins the parts that all records of a kind share. */
+import type { AnyRoom } from '../app/any-room.js'
+import { type DraftPlace, draftPlaceOf } from '../app/drafts.js'
+import { checkObject, typeOf } from '../client/arguments.js'
+import { ComityError } from '../client/comity-error.js'
+import { findPeer, peerOf } from '../client/entry-peer.js'
+import { optionsOf } from '../client/ignored-options.js'
+import { type Observable, report } from '../client/observable.js'
+import type { Room } from '../client/room.js'
+import { Backend } from './backend.js'
+import { Company } from './company.js'
+import { Drafts } from './drafts.js'
+import { observeList } from './list.js'
+import { FormRecord } from './record.js'
+import { Sender } from './sender.js'
+import { ofBrowser, type Surroundings } from './surroundings.js'
+import type { RecordId, RecordList, Records, RecordsOptions, RecordVersion } from './types.js'
+import type { Values } from './values.js'
+
+/** The longest id, code units. With the longest kind it fits into a channel's name. */
+const idMax = 200
+
+/**
+ * The records of one kind in the app's own backend, such as `'customer'`. The backend decides each save by its version.
+ * The room adds who is where, a lock for each record, and the news of a save, so a form also works without the room.
+ *
+ * Call it once for each kind when the app starts, since it also sends the saves that earlier pages have left. `room` is
+ * the result of `openRoom`, and need not be awaited. `kind` has 1 to 32 letters, digits, `_` or `-`.
+ *
+ * Throws `TypeError` for wrong arguments. This module can be imported on a server.
+ */
+export function recordsOf<
+  V extends object = Record<string, unknown>,
+  I extends RecordId = RecordId,
+  N extends RecordVersion = RecordVersion,
+  P = unknown,
+  S = unknown,
+>(room: Room<P, S> | PromiseLike<Room<P, S>>, kind: string, options: RecordsOptions<V, I, N>): Records<V, I> {
+  if (!findPeer(room) && typeof Object(room).then !== 'function')
+    throw new TypeError(`room: expected the result of openRoom(), got ${typeOf(room)}`)
+  if (typeof kind !== 'string' || !/^[\w-]{1,32}$/.test(kind))
+    throw new TypeError('kind: expected 1 to 32 letters, digits, _ or -')
+  const given = optionsOf(checkObject(options, 'options'), 'recordsOf()', 'load, save, takeOver, live')
+  for (const [name, type] of Object.entries({
+    load: 'function',
+    save: 'function',
+    takeOver: 'boolean',
+    live: 'boolean',
+  }))
+    if (typeof given[name] !== type && (type === 'function' || given[name] !== undefined))
+      throw new TypeError(`options.${name}: expected a ${type}, got ${typeOf(given[name])}`)
+  const coming = room as AnyRoom | PromiseLike<AnyRoom>
+  return createRecords(coming, draftPlaceOf(coming), kind, options as never, ofBrowser()) as Records<V, I>
+}
+
+/** `recordsOf` with checked arguments. */
+export function createRecords(
+  room: AnyRoom | PromiseLike<AnyRoom>,
+  place: Promise<DraftPlace>,
+  kind: string,
+  options: RecordsOptions<Values>,
+  surroundings: Surroundings,
+): Records<Values> {
+  const end = new AbortController()
+  const { signal } = end
+  const backend = new Backend(options, surroundings.clock)
+  const drafts = new Drafts(kind, surroundings, signal)
+  const sender = new Sender(kind, backend, drafts, surroundings, signal)
+  const company = new Company(kind, surroundings.clock, signal)
+  const { takeOver: mayTakeOver = true, live: sharesTyping = false } = options
+  const parts = { backend, drafts, sender, company, surroundings, mayTakeOver, sharesTyping, signal }
+  let list: Observable<RecordList> | undefined
+
+  function settleIn(found: DraftPlace): void {
+    if (signal.aborted) return
+    drafts.moveTo(found, signal)
+    found.state.subscribe((state) => state === 'present' && sender.sendDue(), { signal })
+  }
+
+  function enter(found: AnyRoom): void {
+    peerOf(found)
+    if (!signal.aborted) company.enter(found, signal)
+  }
+
+  sender.saved.add((key, version) => company.tellSaved(key, version), signal)
+  company.returned.add(sender.sendDue, signal)
+  // The room's promise has the same failure.
+  place.then(settleIn, () => {})
+  // The bar tells of a room that has failed, and the forms go on. A wrong argument is the app's fault.
+  Promise.resolve(room)
+    .then(enter)
+    .catch(
+      (error: unknown) =>
+        error instanceof ComityError || !surroundings.events || Object(error).name === 'AbortError' || report(error),
+    )
+
+  return {
+    open(id, form: object) {
+      if (signal.aborted) throw new TypeError('records: expected open ones, but close() was called')
+      return new FormRecord(checkId(id), form, parts)
+    },
+    observe: () => (list ??= observeList(company, drafts, signal)),
+    close: () => end.abort(),
+  }
+}
+
+function checkId(id: unknown): RecordId {
+  if (typeof id !== 'string' && typeof id !== 'number')
+    throw new TypeError(`id: expected a string or a number, got ${typeOf(id)}`)
+  if (typeof id === 'number' ? Number.isSafeInteger(id) : id.length > 0 && id.length <= idMax) return id
+  throw new RangeError(`id: expected a whole number or 1 to ${idMax} code units`)
+}
