@@ -91,10 +91,11 @@ async function strangers({ ann, dan, client, own, other, photo }: Scene): Promis
 
   await dan.goto(ann.url())
   await shows(dan, 'You have no access')
-  // Even the room's secret does not let Dan in. His page gets no answers, which would correct its list.
+  // Even the room's secret does not let Dan in. An answer of the server would correct his list, so only a new page,
+  // which gets none, is given Ann's.
   const { user } = await (await dan.request.get('/api/account')).json()
   await dan.addInitScript('window.fetch = () => Promise.reject(new TypeError())')
-  await dan.evaluate((text) => localStorage.setItem('account', text), JSON.stringify({ ...account, user }))
+  await dan.addInitScript((text) => localStorage.setItem('account', text), JSON.stringify({ ...account, user }))
   await dan.reload()
   await shows(dan, 'The server does not let you into this document')
   await dan.context().close()
