@@ -66,12 +66,8 @@ test('[S26] a save in pagehide or visibilitychange is there after a reload, and 
   const meadow = await meet('one browser')
   const tab = await meadow.open()
   const saveAtTheEnd = (text: string) =>
-    tab.page.evaluate(async (text) => {
+    tab.page.evaluate((text) => {
       const { store } = window.kit.room
-      // Without a view, a save just after an earlier one of its key can be listed instead.
-      const view = store.observeAll('')
-      view.subscribe(() => {})
-      await view.loaded
       addEventListener('pagehide', () => void store.set('pagehide', text))
       document.addEventListener('visibilitychange', () => void store.set('hidden', text))
     }, text)

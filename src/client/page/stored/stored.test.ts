@@ -251,3 +251,39 @@ it('[S26] the first read of a page that does not wait for its room has the last 
   const { room } = await open('ann', true)
   expect((await done(room.store.get('note')))?.value).toBe('new')
 })
+
+describe.each(kinds)('[S26] a lone page with %s', (kind) => {
+  const steps = {
+    set: ({ store }: Room) => store.set('note', 'earlier'),
+    delete: ({ store }: Room) => store.delete('note'),
+  }
+  async function alone() {
+    const both = await together(kind)
+    await both.done(both.ben.room.leave())
+    await both.network.advance(5_000)
+    return both
+  }
+  async function saveLast({ room, page }: Awaited<ReturnType<typeof together>>['ann'], text: string) {
+    ;(peerOf(room) as unknown as PagePeer).suspend()
+    room.store.set('note', text).catch(ignore)
+    await endOfListener()
+    page.close()
+  }
+
+  it.each(['set', 'delete'] as const)('has its last save applied just after a %s of that key', async (step) => {
+    const { ann, done, nextVisit } = await alone()
+    await done(steps[step](ann.room))
+    await saveLast(ann, 'last')
+    expect(await nextVisit()).toEqual([{ note: 'last', list: ['tea'] }, []])
+  })
+
+  it('has its last save applied just after it has read that of the visit before', async () => {
+    const { ann, open, network, done, nextVisit } = await alone()
+    await saveLast(ann, 'first')
+    await network.advance(1_000)
+    const next = await open('ann')
+    expect((await done(next.room.store.get('note')))?.value).toBe('first')
+    await saveLast(next, 'second')
+    expect(await nextVisit()).toEqual([{ note: 'second', list: ['tea'] }, []])
+  })
+})

@@ -193,14 +193,15 @@ export class WaitingWorkStore {
   }
 
   /** What a page lacks that stores a write before its worker has answered: the value under it, or how far it has come. */
-  #doubtsOf([head]: Chain): Pick<WaitingWrite, 'isBlind' | 'after'> {
+  #doubtsOf([head]: Chain): Pick<WaitingWrite, 'isBlind' | 'seen' | 'after'> {
     const record = this.recordOf(head.key)
     const isBlind = record === undefined && !head.sent && !head.first && head.terms?.rule === undefined
     // The page does not know the index of a deletion that it has made or read.
     const { remembered } = this.#connection.predictions
     const followsDeletion = remembered.has(head.key) && !remembered.get(head.key)
     const after = head.postedAfter && !followsDeletion && Math.max(head.postedAfter, record?.revision ?? 0)
-    return { ...(isBlind && { isBlind }), ...(after && { after }) }
+    const seen = isBlind && remembered.has(head.key) && { seen: keptOf(remembered.get(head.key)).hash }
+    return { ...(isBlind && { isBlind }), ...seen, ...(after && { after }) }
   }
 
   /** The first call asks for the key's value. */
