@@ -150,6 +150,20 @@ test(
   },
 )
 
+test(
+  'the panel leads with three experiments in words without Raft, and folds the rest',
+  onlyInAll,
+  async ({ page, demo }) => {
+    await enter(page, demo)
+    const column = page.getByRole('region', { name: 'Try to break it' })
+    const titles = column.locator('.fault b').filter({ visible: true })
+    await expect(titles).toHaveText(['The server is running', 'Work offline', 'Leave the room'])
+    expect(await column.innerText()).not.toMatch(/raft|leader|voter|quorum|majority|worker/i)
+    await column.getByText('More experiments').click()
+    await expect(titles).toHaveCount(7)
+  },
+)
+
 test('a page whose worker is crashed loses its paragraph, and edits again', onlyInAll, async ({ context, demo }) => {
   const [ann, ben] = [await enter(await context.newPage(), demo), await enter(await context.newPage(), demo)]
   await ann.getByTestId('edit-1').click()
