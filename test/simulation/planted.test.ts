@@ -5,6 +5,8 @@ import { plantedBugs } from './planted.js'
 
 /** Each run plants the bugs that show within this many seeds. The others take up to a minute each, so they take turns. */
 const seedsMax = 20
+/** A seed takes about two seconds of one core, and several times as long on a busy machine. */
+const seedMs = 20_000
 const due = inTurns([], range(plantedBugs.length), 3)
 const bugs = plantedBugs.filter(({ within }, index) => within <= seedsMax || due.includes(index))
 
@@ -20,6 +22,6 @@ describe('a planted bug is caught', () => {
       }
       throw new Error(`${within} seeds did not show it`)
     },
-    400_000,
+    Math.max(...bugs.map(({ within }) => within)) * seedMs,
   )
 })

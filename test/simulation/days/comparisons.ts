@@ -7,8 +7,8 @@ import { describe, type Work } from './work.js'
 export class Comparisons {
   failures = 0
   readonly #judge: Pick<Judge, 'convict' | 'works'>
-  /** The comparisons whose write a page has been told of. */
-  readonly #told = new Set<Work>()
+  /** For each value that a page has been told of, the one that it has first replaced. */
+  readonly #replaced = new Map<Value, Value | undefined>()
 
   constructor(judge: Pick<Judge, 'convict' | 'works'>) {
     this.#judge = judge
@@ -16,13 +16,14 @@ export class Comparisons {
 
   /**
    * A page's `watch` has told that `value` has replaced `previous`. Only the first such change is the comparison itself.
-   * A later one is a merge, which carries only the last value of a key.
+   * A later one is a merge, which carries only the last value of a key. No watch shows an unsaved win, so the first one
+   * can be a merge too. That replaces a value from which the compared one descends.
    */
   replaced(previous: Value | undefined, value: Value): void {
-    const work = this.#judge.works.find(({ id, kind }) => kind === 'swap' && id === value)
-    if (!work || this.#told.has(work)) return
-    this.#told.add(work)
-    if (work.expected === previous) return
+    if (this.#replaced.has(value)) return
+    this.#replaced.set(value, previous)
+    const work = this.#swapOf(value)
+    if (!work || this.#lineOf(work.expected).has(previous)) return
     const sentence = `${describe(work)} has replaced ${previous}, although its revision stood for ${work.expected}`
     this.#judge.convict('miscompared', sentence, work)
   }
@@ -32,5 +33,20 @@ export class Comparisons {
     this.failures += 1
     if (work.expected !== found) return
     this.#judge.convict('miscompared', `${describe(work)} has failed, although the key still has ${found}`, work)
+  }
+
+  #swapOf(value: Value): Work | undefined {
+    return this.#judge.works.find(({ id, kind }) => kind === 'swap' && id === value)
+  }
+
+  /** The value and those that it descends from. A conflict's answer can write an earlier value again. */
+  #lineOf(value: Value | undefined): Set<Value | undefined> {
+    const line = new Set([value])
+    for (const one of line) {
+      if (one === undefined) break
+      const swap = this.#swapOf(one)
+      if (swap || this.#replaced.has(one)) line.add(swap ? swap.expected : this.#replaced.get(one))
+    }
+    return line
   }
 }

@@ -370,6 +370,18 @@ describe('[X10] the judge of comparisons', () => {
     if (outcome === 'replaces') judge.comparisons.replaced('the value before a merge', work.id)
     expect(rules()).toEqual(expected)
   })
+
+  it.each([
+    ['an earlier one', []],
+    ['a later one', ['miscompared']],
+  ])('judges one whose write is first told as a change of %s', (value, expected) => {
+    const { judge, call, rules, ann } = court()
+    const work = Object.assign(call(ann, 'swap', 'title'), { expected: 'hers' })
+    judge.comparisons.replaced('an earlier one', 'hers')
+    judge.comparisons.replaced('hers', 'a later one')
+    judge.comparisons.replaced(value, work.id)
+    expect(rules()).toEqual(expected)
+  })
 })
 
 describe('[S19] the judge of lasting votes', () => {
