@@ -20,7 +20,7 @@ interface Phase {
   readonly phase: number
   readonly token: number
 }
-type Verdict = Pick<Passed, 'arrived' | 'missing'>
+type Verdict = Pick<Passed, 'arrived' | 'missing' | 'seed'>
 type Passed = Extract<Outcome, { type: 'barrier.passed' }>
 
 /**
@@ -124,7 +124,7 @@ export class BarrierChecker {
           this.#world.convict('barrier', `${party.peerId} has not missed the verdict that it heard of ${party.name}`)
         continue
       }
-      const known = this.#verdicts.get(party.name)?.get(outcome.phase)
+      const known = this.#verdicts.get(party.name)?.get(outcome.phase) ?? this.#remembered(party, outcome)
       // A party that asks again gets the answer that it missed, whose next phase may be over too.
       if (!known || outcome.late) this.#opened(party.name, outcome.next)
       const verdict = known ?? this.#passed(party, outcome)
@@ -153,13 +153,19 @@ export class BarrierChecker {
     this.#open.set(name, { phase, token })
   }
 
-  #passed({ name, enough }: Party, { phase, arrived, missing }: Passed): Verdict {
+  /** A stored barrier keeps its last result while it has no party, and gives it to one that is late for that phase. */
+  #remembered({ name }: Party, { late, seed }: Passed): Verdict | undefined {
+    const last = this.#lastVerdicts.get(name)
+    return late && seed !== undefined && seed === last?.seed ? last : undefined
+  }
+
+  #passed({ name, enough }: Party, { phase, arrived, missing, seed }: Passed): Verdict {
     if (arrived.length < enough)
       this.#world.convict(
         'barrier',
         `${name} needs ${enough} arrivals, and passed phase ${phase} with ${arrived.length}`,
       )
-    const verdict = { arrived, missing }
+    const verdict = { arrived, missing, seed }
     const known = this.#verdicts.get(name) ?? new Map<number, Verdict>()
     this.#verdicts.set(name, known.set(phase, verdict))
     this.#lastVerdicts.set(name, verdict)
