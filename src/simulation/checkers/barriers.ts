@@ -20,7 +20,7 @@ interface Phase {
   readonly phase: number
   readonly token: number
 }
-type Verdict = Pick<Passed, 'arrived' | 'missing' | 'seed'>
+type Verdict = Pick<Passed, 'arrived' | 'missing'> & { readonly seed: number | undefined }
 type Passed = Extract<Outcome, { type: 'barrier.passed' }>
 
 /**

@@ -253,9 +253,9 @@ it('[S26] the first read of a page that does not wait for its room has the last 
 })
 
 describe.each(kinds)('[S26] a lone page with %s', (kind) => {
-  const steps = {
-    set: ({ store }: Room) => store.set('note', 'earlier'),
-    delete: ({ store }: Room) => store.delete('note'),
+  const steps: Record<'set' | 'delete', (room: Room) => Promise<unknown>> = {
+    set: ({ store }) => store.set('note', 'earlier'),
+    delete: ({ store }) => store.delete('note'),
   }
   async function alone() {
     const both = await together(kind)
