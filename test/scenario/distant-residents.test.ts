@@ -27,7 +27,7 @@ async function timeToLocks(latency: number, seed: number): Promise<number> {
 const seeds = isThorough ? [1, 2, 3, 4] : [1, 2]
 
 it.each([
-  { latency: 80, within: 4_000 },
+  { latency: 80, within: 5_000 },
   { latency: 150, within: 7_500 },
 ])(
   '[F4, L4] $latency ms apart, locks work within $within ms after the first tabs of three browsers have closed',

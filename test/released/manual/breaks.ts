@@ -15,6 +15,14 @@ const requiredNow = (type: string, members: string): string[] =>
     .split(/\s+/)
     .flatMap((name) => [`${type}.${name} is required now`, `${type}.${name} no longer takes undefined`])
 
+/** Tests of the latest release that fail although their samples work, each as `FILE: TITLE`. Each release begins with none. */
+export const outdatedTests: readonly string[] = [
+  // That release's table cannot have a class that came later.
+  'test/recipes/errors.test.ts: has each error class that another entry exports, with its entry, code and fields',
+  // It takes a page offline once another page shows its grant, which can be before the page itself has heard of that.
+  'test/recipes/tutorial.test.ts: a double click asks for the microphone once, and a speaker who has lost it can ask again',
+]
+
 /** The breaks since the latest release. Each release begins with an empty list. */
 export const breaks: readonly DeliberateBreak[] = [
   {
@@ -41,6 +49,12 @@ export const breaks: readonly DeliberateBreak[] = [
   {
     upgrade:
       'Give a second server its own folder of mailboxes or `--no-mailbox`. In a deploy, stop the old server within 30 s of the start of the new one.',
+  },
+  {
+    upgrade: 'Update pages and keepers of 0.15.0 or earlier, which get `IncompatiblePeerError`.',
+    samples: [
+      'test/recipes/queues.test.ts: [F5] work() follows the old rules in a room of machine version 3, and says so once',
+    ],
   },
   { upgrade: 'Await `loaded` before you overwrite a variable that the page reads.' },
   { upgrade: 'Pass `create: true` to `openRoom`, if a `secret` is new and its room has to open offline.' },

@@ -12,7 +12,7 @@ import type { JsonTestResults } from 'vitest/node'
 import { root } from '../../../scripts/tree.js'
 import { isInHistory, previousRelease } from '../builds.js'
 import { makeFolder, removeFolder } from '../types/declarations.js'
-import { breaks } from './breaks.js'
+import { breaks, outdatedTests } from './breaks.js'
 import { mixTree } from './mixed-tree.js'
 
 const [recipes, snippets] = ['test/recipes', 'test/snippets.test.ts']
@@ -65,7 +65,9 @@ async function expectToPass(tree: string, path: string, files = [path]): Promise
   const output = await runVitest(tree, ...options, ...files.map((file) => join(tree, file)))
   const results = JSON.parse(await readFile(report, 'utf8').catch(() => expect.fail(output))) as JsonTestResults
   const failures = failuresIn(tree, results)
-  const listed = breaks.flatMap(({ samples = [] }) => samples).filter((name) => name.startsWith(path))
+  const listed = [...breaks.flatMap(({ samples = [] }) => samples), ...outdatedTests].filter((name) =>
+    name.startsWith(path),
+  )
   const unlisted = [...failures].filter(([name]) => !listed.includes(name))
   expect.soft(Object.fromEntries(unlisted), 'tests that fail, and that breaks.ts lacks').toEqual({})
   const needless = listed.filter((name) => !failures.has(name))
@@ -80,8 +82,8 @@ describe.runIf(isInHistory(previousRelease))(`the samples of ${previousRelease}`
   let tree: string
   beforeAll(async () => {
     folder = await makeFolder()
-    // Tests of the recipes import files of their own release's starters.
-    tree = await mixTree(previousRelease, ['README.md', 'docs', 'starter', recipes, snippets], folder)
+    // Tests of the recipes import files of their own release's starters and examples.
+    tree = await mixTree(previousRelease, ['README.md', 'docs', 'starter', 'examples/nim', recipes, snippets], folder)
     for (const [file, before, after] of breaks.flatMap(({ edits = [] }) => edits)) {
       const text = await readFile(join(tree, file), 'utf8')
       expect(text, file).toContain(before)
