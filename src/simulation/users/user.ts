@@ -287,8 +287,15 @@ export class User implements LockUserTools {
     const [key] = keys
     for (let left = this.#transactions.integer(1, 6); left > 0 && !this.#workload.isOver; left--) {
       let last: Recorded | undefined
+      let [next, isRepeat] = ['', false]
       await this.#page.room.store.update<string>(key, (value) => {
-        const next = this.#workload.value()
+        // A page that has not loaded tries the function on a made-up value, and then repeats its last run (S26).
+        const isTrial = typeof value === 'object'
+        if (isTrial || isRepeat) {
+          isRepeat = isTrial && last !== undefined
+          return next
+        }
+        next = this.#workload.value()
         last?.dropped()
         last = this.#call('compareAndSet', key, { expected: value === undefined ? { revision: 0 } : { value }, next })
         return next

@@ -287,3 +287,18 @@ describe.each(kinds)('[S26] a lone page with %s', (kind) => {
     expect(await nextVisit()).toEqual([{ note: 'second', list: ['tea'] }, []])
   })
 })
+
+it('[S26] the last run of an update that has waited gets the value that it replaces', async () => {
+  const { open, network, done } = await pair('no mailbox')
+  await network.advance(3_000)
+  network.goOffline('ann')
+  const { room } = await open('ann', true)
+  const seen: unknown[] = []
+  const updated = room.store.update<string>('own', (before) => {
+    seen.push(before)
+    return 'hers'
+  })
+  await network.advance(2_000)
+  network.goOnline('ann')
+  expect([(await done(updated)).value, seen.at(-1)]).toEqual(['hers', undefined])
+})

@@ -290,9 +290,21 @@ function joined(chains: readonly Chain[]): Chain[] {
 /** True for updates that leave a value as it is, whatever they make of an absent key. The next visit gives that default again. */
 function givesDefault(chain: Chain): boolean {
   return chain.every((one) => {
-    const run = one.terms?.rule !== undefined && !one.terms.retry && runOf(one, noMembers)
+    const run = one.terms?.rule !== undefined && !one.terms.retry && trialOf(one)
     return run && !run.error && isSameRecord(run.to, noMembers)
   })
+}
+
+const trials = new WeakMap<Prediction, Run>()
+
+/** Tries an update once on a made-up value. Its function may note what it gets, so it ends with the real value again. */
+function trialOf(one: Prediction): Run {
+  const known = trials.get(one)
+  if (known) return known
+  const [run, real] = [runOf(one, noMembers), one.sent ?? one.first]
+  if (real) runOf(one, real.from)
+  trials.set(one, run)
+  return run
 }
 
 const kept = new WeakMap<Uint8Array, Kept>()
