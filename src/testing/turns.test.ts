@@ -270,3 +270,26 @@ it('members, holders, candidates and workers are shown with their user', async (
   const shown = [held[0], lock.current, election.current.leader, queue.current.taken[0]]
   expect(shown.map((one) => one?.user)).toEqual(['ada', 'ada', 'ada', 'ada'])
 })
+
+it('[S25] a user whose page was out of the room is asked once, and gets the verdict', async () => {
+  const [ann, ben, cem] = await tabsOf('ann', 'ben', 'cem')
+  const theirs = Promise.withResolvers<{ vote: 'accept' }>()
+  const verdicts: Promise<string>[] = []
+  for (const room of [ann, cem]) await room.ballots.respond('budget/', () => theirs.promise)
+  await ben.ballots.respond('budget/', ({ key, verdict }) => {
+    if (key === 'budget/may') verdicts.push(verdict.then(({ outcome }) => outcome, String))
+    return { vote: 'accept' }
+  })
+  const propose = (key: string) => ann.ballots.propose(key, 80, { count: 'users', accept: 1 })
+  const may = propose('budget/may')
+  await network.settle()
+  network.partition(['ben'])
+  // So his page reads its ballots anew when it catches up, before it has a session again.
+  const june = propose('budget/june')
+  await network.advance(12_000)
+  network.heal()
+  await network.advance(10_000)
+  theirs.resolve({ vote: 'accept' })
+  await Promise.all([may, june])
+  expect(await Promise.all(verdicts)).toEqual(['accepted'])
+})

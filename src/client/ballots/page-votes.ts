@@ -33,7 +33,7 @@ export class PageVotes {
     // Each host of this page may have another peer id, so the name is made anew for each.
     const mine = () => ({ type: 'part', primitive: 'ballot', name: `voter ${identity.peerId}` }) as const
     connection.watches.open(mine, (told) => {
-      if (told.type === 'part') this.#hear(told.view as VoterRecord)
+      if (told.type === 'part' && told.view) this.#hear(told.view as VoterRecord)
     })
     connection.listen({ ended: () => this.#hear([]) })
   }

@@ -31,7 +31,8 @@ export function voterOf({ voters, count }: Ballot, peerId: string, machine: Mach
 
 /**
  * Views `voter PEERID` and `ballot ID`. The values are only in the second one, because a page is
- * told the whole of what it observes at each change.
+ * told the whole of what it observes at each change. The first is null while it depends on the user of a peer that
+ * has no session.
  */
 export function viewBallots(
   { open, verdicts }: Ballots,
@@ -39,7 +40,10 @@ export function viewBallots(
   machine: MachineState,
 ): VoterRecord | BallotRecord | null {
   if (!name.startsWith('ballot ')) {
-    const mine = [...open.values()].filter((one) => voterOf(one, name.slice('voter '.length), machine))
+    const [peerId, all] = [name.slice('voter '.length), [...open.values()]]
+    const hasSession = machine.sessions.has(machine.peers.get(peerId)?.session ?? 0)
+    if (!hasSession && all.some(({ count }) => count)) return null
+    const mine = all.filter((one) => voterOf(one, peerId, machine))
     return mine.map(({ id, key }) => ({ ballot: id, key }))
   }
   const id = Number(name.slice('ballot '.length))
