@@ -58,14 +58,17 @@ export class CheckersByHistory {
   /** A mailbox has got this state, so any browser may fork it (X3). */
   mailed(lineage: Lineage, machine: MachineState): void {
     this.#mailed.set(placeOf(machine, machine.appliedIndex, machine.appliedTerm), historyKey(lineage))
+    this.#mailed.set([lineage.roomId, machine.appliedIndex, machine.appliedTerm].join(), historyKey(lineage))
   }
 
-  #open(record: HostRecord, { foundation, forkId }: Lineage): HistoryCheckers {
+  #open(record: HostRecord, { foundation, forkId, roomId }: Lineage): HistoryCheckers {
     if (this.#byLineage.size === 0) return this.main
     if (!foundation) return this.#create()
     const base = baseOf(foundation)
     const place = placeOf(record.host.machine, base.index, base.term, forkId)
-    const mailed = this.#byLineage.get(this.#mailed.get(place) ?? '')
+    // A host that takes a copy has its log before its machine, which then does not name the copy's fork yet.
+    const key = this.#mailed.get(place) ?? this.#mailed.get([roomId, base.index, base.term].join())
+    const mailed = this.#byLineage.get(key ?? '')
     if (mailed && record.host.status.firstIndex >= foundation.index) {
       // A gap leaves the machine as empty entries would.
       const { term, time } = mailed.log.entryAt(base.index) ?? { term: base.term, time: 0 }
