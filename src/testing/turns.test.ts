@@ -273,9 +273,12 @@ it('members, holders, candidates and workers are shown with their user', async (
 
 it('[S25] a user whose page was out of the room is asked once, and gets the verdict', async () => {
   const [ann, ben, cem] = await tabsOf('ann', 'ben', 'cem')
-  const theirs = Promise.withResolvers<{ vote: 'accept' }>()
+  let accept = (): void => {}
+  const theirs = new Promise<{ vote: 'accept' }>((resolve) => {
+    accept = () => resolve({ vote: 'accept' })
+  })
   const verdicts: Promise<string>[] = []
-  for (const room of [ann, cem]) await room.ballots.respond('budget/', () => theirs.promise)
+  for (const room of [ann, cem]) await room.ballots.respond('budget/', () => theirs)
   await ben.ballots.respond('budget/', ({ key, verdict }) => {
     if (key === 'budget/may') verdicts.push(verdict.then(({ outcome }) => outcome, String))
     return { vote: 'accept' }
@@ -289,7 +292,7 @@ it('[S25] a user whose page was out of the room is asked once, and gets the verd
   await network.advance(12_000)
   network.heal()
   await network.advance(10_000)
-  theirs.resolve({ vote: 'accept' })
+  accept()
   await Promise.all([may, june])
   expect(await Promise.all(verdicts)).toEqual(['accepted'])
 })
