@@ -156,7 +156,7 @@ export class HistoryMerge {
     else this.#leave(own, other)
   }
 
-  /** V5. With a mailbox the box tells, since the older founding may be a draft that nobody has seen saved. */
+  /** V5. With a mailbox the box tells, since the older founding may be a draft that no page has seen saved. */
   #noteFounding({ roomId }: Lineage, { foundedAt }: HistoryClaim): void {
     const { machine, hasMailbox, variables } = this.#context
     if (hasMailbox || !machine.roomId || machine.roomId === roomId || machine.foundedAt === foundedAt) return
