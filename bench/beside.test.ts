@@ -30,7 +30,7 @@ describe('results beside a release', () => {
 describe('a release', () => {
   test('that does not exist is refused with the names of those that do', () => {
     expect(() => releaseNamed('0.3')).toThrow(
-      '--beside is one of 0.1.0, 0.2.0, 0.3.0, 0.4.0, 0.5.0, 0.6.0, 0.7.0, 0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0, 0.16.0',
+      '--beside is one of 0.1.0, 0.2.0, 0.3.0, 0.4.0, 0.5.0, 0.6.0, 0.7.0, 0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0, 0.16.0, 0.17.0',
     )
   })
 

@@ -36,6 +36,7 @@ export const releases = {
   '0.14.0': { commit: '81a6370a57fdd8c1232d914931170541eab8fd6d', machineVersion: 8, wire: 7 },
   '0.15.0': { commit: '6a139a4eb4b55db59fb37e40815c1edc75ffcab6', machineVersion: 8, wire: 7 },
   '0.16.0': { commit: 'e1400803f848d470cf9c1d4b7f9b4935c049acd5', machineVersion: 9, wire: 7 },
+  '0.17.0': { commit: 'f806b4cefa1df4752136c6a232dace749c7c2043', machineVersion: 10, wire: 7 },
 } as const
 
 export type Release = keyof typeof releases
