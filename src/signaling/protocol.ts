@@ -103,14 +103,10 @@ const clientMessageSchema = /* @__PURE__ */ (() =>
        */
       lastServerId: s.optional(idSchema),
       token: s.optional(s.text(tokenLengthMax)),
-      /** Always true. A server of 0.16.0 sends `ice` only then. */
-      knowsIce: s.optional(s.boolean),
       /** Whether this client sends and takes packets. */
       relays: s.optional(s.boolean),
       /** Whether this client can share the socket among rooms (`stream-frame.ts`). */
       shares: s.optional(s.boolean),
-      /** Always true. A server of 0.16.0 sends `unkept` only then. */
-      knowsUnkept: s.optional(s.boolean),
       /** Whether this client has `admission: 'server'`, and so understands each `AdmissionMessage`. */
       admission: s.optional(s.boolean),
       /**

@@ -87,7 +87,7 @@ test(
   onlyInAll,
   async ({ context, meet }) => {
     const meadow = await meet('three browsers', { serverRelay: false })
-    await meadow.open((tab) => loadBuild(tab, '0.15.0'))
+    await meadow.open((tab) => loadBuild(tab, '0.16.0'))
     const bob = await openTab(context)
     const release = await holdWorker(bob.page)
     await watchChannels(bob)

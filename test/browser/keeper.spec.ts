@@ -117,7 +117,7 @@ test.describe('[M7] private room', () => {
 })
 
 test(
-  `[M7] pages of ${previousRelease} share a kept room with those of today, and a page of 0.15.0 is told`,
+  `[M7] pages of ${previousRelease} share a kept room with those of today, and a page of 0.16.0 is told`,
   onlyInAll,
   async ({ profile, week }) => {
     await week.begin(false)
@@ -131,6 +131,6 @@ test(
     expect(await storeOf(b)).toEqual({ p1: 'of Ann' })
     await goHome(bob, b)
     await save(await week.visit(profile()), 'p2', 'of Cat')
-    await expect(week.visit(profile(), {}, '0.15.0')).rejects.toThrow(/IncompatiblePeerError/)
+    await expect(week.visit(profile(), {}, '0.16.0')).rejects.toThrow(/IncompatiblePeerError/)
   },
 )

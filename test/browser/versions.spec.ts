@@ -35,7 +35,6 @@ const imports = `
   import { baseVersion, machineVersion, versionNeeded } from '../../machine/version.js'
   import { protocol } from './versions.js'
   export const foundingVersion = ({ canApply }) => Math.min(canApply, baseVersion)
-  export const versionToAsk = ({ versionNeeded }, command) => versionNeeded(command)
   const [oldest, today] = [protocol[0], protocol.at(-1)]
 `
 /** The next one: it speaks one version more, and can apply one more. */
@@ -61,6 +60,7 @@ async function machineOf(tab: Tab): Promise<number> {
 /** The machine version of a new room of that release. From 0.4.0 to 0.15.0 it rises only for a command that needs it. */
 function foundedAt(release: Release): number {
   if (release === '0.16.0') return 8
+  if (release === '0.17.0') return 9
   return releases[isBefore(release, '0.4.0') ? release : '0.3.0'].machineVersion
 }
 
@@ -136,7 +136,7 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
         },
       )
 
-    for (const release of ['0.15.0'] as const)
+    for (const release of ['0.16.0'] as const)
       for (const [founding, coming] of [
         [release, 'present'],
         ['present', release],

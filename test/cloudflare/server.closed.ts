@@ -102,7 +102,7 @@ it("lets in only its own origin by default, logs that refusal, and names the app
     code: 'origin',
   })
   await expect.poll(() => workerd.log).toContain('refused a page with origin')
-  const { answer } = await bench.entered(url, 'room', 'ada', { knowsIce: true })
+  const { answer } = await bench.entered(url, 'room', 'ada')
   expect(answer.ice).toEqual({ servers: [{ urls: ['stun:127.0.0.1:3478'] }] })
 })
 

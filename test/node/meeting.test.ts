@@ -50,13 +50,13 @@ describe('[N7] over a transport', { timeout: 180_000 }, () => {
   })
 })
 
-describe.runIf(isDue('0.15.0') && isInHistory('0.15.0'))(
-  '[N7] over a transport, beside release 0.15.0',
+describe.runIf(isDue('0.16.0') && isInHistory('0.16.0'))(
+  '[N7] over a transport, beside release 0.16.0',
   { timeout: 180_000 },
   () => {
     let old: typeof today
     beforeAll(async () => {
-      old = await import(/* @vite-ignore */ pathToFileURL(join(await buildRelease('0.15.0'), 'node/index.js')).href)
+      old = await import(/* @vite-ignore */ pathToFileURL(join(await buildRelease('0.16.0'), 'node/index.js')).href)
     }, 600_000)
 
     it.each(['old', 'new'])('the peer that joins the room of the %s one gets IncompatiblePeerError', async (first) => {

@@ -164,7 +164,7 @@ it("[R4] the README's sample asks for a name without the later files, and shows 
 itInAll('[R4] waits for the room if the server does not say that it has no keeper', async () => {
   const ann = await annsRoom()
   const context = await served.newBrowser()
-  // A server of 0.16.0 ignores that word, as does one that has a keeper.
+  // A server that has a keeper ignores that word.
   await context.route(/comity-mailbox/, (route) =>
     route.continue({
       postData: route.request().postDataBuffer()?.includes('isFirst')

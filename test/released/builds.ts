@@ -46,7 +46,7 @@ export const releaseNames = Object.keys(releases) as readonly Release[]
 export const previousRelease = releaseNames.at(-1) as Release
 
 /** The oldest release that the handshake cannot tell from the previous one. Peers before it are refused. */
-export const oldestLive: Release = '0.16.0'
+export const oldestLive: Release = '0.17.0'
 
 /** The releases from this one on, the oldest first. */
 export function releasesFrom(first: Release): Release[] {

@@ -55,8 +55,7 @@ describe.each([previousRelease].filter(isInHistory))('[X5] release %s', (release
       ids: [copy.id],
       copies: new Map([[copy.id, copy.bytes]]),
     })
-    // It does not say whether a keeper has the room, so the page may not show that copy.
-    expect(await firstList({ url: server.url, address: openRoom, box })).toBeUndefined()
+    expect(await firstList({ url: server.url, address: openRoom, box })).toEqual(new Map([[copy.id, copy.bytes]]))
     expect(await storage.get(box, copy.id)).toEqual(copy.bytes)
   })
 

@@ -32,7 +32,7 @@ async function planRoom(options: Partial<BarrierOptions>) {
         rooms.map(async (room) => (await room.barrier('b', { parties: 2, ...options }).wait({ value: 1 })).phase),
       ),
     )
-  return { open, play, settle, world }
+  return { open, play, settle }
 }
 
 describe.runIf(isInHistory(previousRelease))(`[F5][S19] a page of ${previousRelease}`, () => {
@@ -48,19 +48,13 @@ describe.runIf(isInHistory(previousRelease))(`[F5][S19] a page of ${previousRele
     ])
   })
 
-  it("plays and votes under today's leader, and is refused once the room has used the newer rules without it", async () => {
-    const { open, play, settle, world } = await planRoom({})
-    const [ann, old] = [await open('ann', 'join'), await open('old', 'old')]
-    const state = async () => settle(ann.metrics())
-    expect(await play(ann, old)).toEqual([1, 1])
-    for (const { ballots } of [ann, old]) await settle(ballots.respond('', () => ({ vote: 'accept' })))
-    for (const { ballots } of [ann, old])
+  it.each(['old', 'join'] as const)('plays and votes in a room whose leader is the page of `%s`', async (leads) => {
+    const { open, play, settle } = await planRoom({})
+    const [ann, ben] = [await open('ann', leads), await open('ben', leads === 'old' ? 'join' : 'old')]
+    for (const { ballots } of [ann, ben]) await settle(ballots.respond('', () => ({ vote: 'accept' })))
+    for (const { ballots } of [ben, ann])
       expect(await settle(ballots.propose('k', 1))).toMatchObject({ outcome: 'accepted', votes: { length: 2 } })
-    expect(await state()).toMatchObject({ role: 'leader', machineVersion: 9 })
-    await settle(old.leave())
-    await world.run(3_000)
-    expect(await play(ann, ann)).toEqual([2, 2])
-    expect(await state()).toMatchObject({ machineVersion: 10 })
-    await expect(open('late', 'old')).rejects.toMatchObject({ name: 'IncompatiblePeerError' })
+    expect(await play(ann, ben)).toEqual([1, 1])
+    expect(await settle(ann.metrics())).toMatchObject({ role: 'leader', machineVersion: 10 })
   })
 })

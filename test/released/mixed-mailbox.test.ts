@@ -232,7 +232,7 @@ describe.each([previousRelease].filter(isInHistory))("pages of %s and today's", 
   )
 })
 
-describe.each((['0.15.0', '0.16.0'] as const).filter(isInHistory))('[F5] a page of %s', (release) => {
+describe.each((['0.16.0'] as const).filter(isInHistory))('[F5] a page of %s', (release) => {
   const lasting = { parties: 2, count: 'users', timeout: Infinity, lasting: true } as const
   let loaded: Promise<Code> | undefined
 

@@ -6,10 +6,6 @@ import { openRoom } from '../../src/app/index.js'
 import { planVisits } from '../../src/app/test-window.js'
 import type { BarrierOptions, Room } from '../../src/index.js'
 import { mailbox } from '../../src/mailbox/index.js'
-import { Trace } from '../../src/simulation/doubles/trace.js'
-import { World } from '../../src/simulation/doubles/world.js'
-import { isInHistory } from './builds.js'
-import { loadPeerCode, MixedRoom, today } from './mixed-room.js'
 import type { RecordedBarriers } from './record-barriers.js'
 import { storageOf } from './stored-mailbox.js'
 
@@ -77,26 +73,3 @@ describe.each(['openRoom', 'join'] as const)('a room of `%s` of 0.15.0', (call) 
     expect([outcome, votes.map(({ user }) => user)]).toEqual(['accepted', ['ann', 'ben']])
   })
 })
-
-it.runIf(isInHistory('0.16.0'))(
-  '[F5][S19] a change of `count` keeps the phase in a room of machine version 8 that 0.16.0 leads',
-  async () => {
-    const older = await loadPeerCode('0.16.0')
-    const world = new World('stored barrier', new Trace(null))
-    const stage = new MixedRoom(world, 2)
-    async function settle<T>(call: Promise<T>): Promise<T> {
-      let isSettled = false
-      void Promise.allSettled([call]).then(() => {
-        isSettled = true
-      })
-      expect(await world.run(20_000, () => isSettled)).toBe(true)
-      return call
-    }
-    const leader = await settle(stage.open(older, 'ann', 'ann', {}).joined)
-    for (const value of [1, 2]) await settle(leader.barrier('b', { parties: 1 }).wait({ value }))
-    const script = await settle(stage.open(today, 'ben', 'ben', {}).joined)
-    expect(await settle(leader.metrics())).toMatchObject({ machineVersion: 8, role: 'leader' })
-    expect(await settle(script.barrier('b', { parties: 1, count: 'users' }).wait())).toMatchObject({ phase: 3 })
-  },
-  60_000,
-)

@@ -221,7 +221,7 @@ describe("[F1] frames that are not from the sender's present life to the receive
     const { self } = story.hostOf(liar)
     const hello: Item = {
       ...{ type: 'hello', speaks: rangeOf(protocol), browserId: self.browserId, founded: true, joined: true },
-      ...{ resident: false, canApply: 9, roomVersion: 9 },
+      ...{ resident: false, canApply: 10, roomVersion: 10 },
     }
     const copied = { ...self.incarnation, nonce: 'copied' }
     await isRefused(at, leader, 'incarnation', 1, () =>

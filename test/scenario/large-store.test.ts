@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Room } from '../../src/client/room.js'
 import { encodeBackup } from '../../src/host/backup/format.js'
-import { outlastsSince } from '../../src/machine/ballot/limits.js'
 import { storeKeysMax } from '../../src/machine/store/limits.js'
 import { baseVersion } from '../../src/machine/version.js'
 import { encodeValue } from '../../src/shared/value.js'
@@ -48,11 +47,10 @@ describe('[F5] the limit of keys', () => {
         await ballots.propose('x', 1)
       },
     ],
-  ])('rises for %s', async (what, addTwo) => {
+  ])('rises for %s', async (_, addTwo) => {
     const { story, room, version } = await nearlyFull(1)
     await story.settle(addTwo(room))
-    const raised = what.endsWith('ballot') ? outlastsSince : baseVersion
-    expect([(await story.settle(room.store.entries())).length, version()]).toEqual([storeKeysMax + 1, raised])
+    expect([(await story.settle(room.store.entries())).length, version()]).toEqual([storeKeysMax + 1, baseVersion])
   })
 
   it.each(everyNth([0, 40, 80], 3, 1))('rises if the leader is cut off %i ms after the first write', async (ms) => {

@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest'
 import type { Abilities } from '../../src/host/wire/abilities.js'
 import type { Self } from '../../src/host/wire/peers.js'
 import { type Dialect, dialectOf, protocol, protocolVersion } from '../../src/host/wire/versions.js'
-import { capacitySince } from '../../src/machine/barrier/limits.js'
 import { encodeInstruction } from '../../src/machine/instruction.js'
 import { baseVersion, machineVersion, versionNeeded } from '../../src/machine/version.js'
 import { readByte, readTime, writeByte, writeTime } from '../../src/shared/bytes.js'
@@ -337,7 +336,7 @@ describe('[F5] the version of the machine', () => {
         [true, {}],
         [true, {}],
       ])
-      expect(versionOf(story)).toBe(capacitySince)
+      expect(versionOf(story)).toBe(baseVersion)
       away.reload()
       await story.until(() => away.page.room.status === 'failed', 15_000, 'a typed end')
       expect(away.page.room.error).toMatchObject({ name: 'IncompatiblePeerError' })

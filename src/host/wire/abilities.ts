@@ -2,7 +2,6 @@
  * Which versions of the protocol and of the machine a host's code supports. Tests replace these to
  * run older or newer code.
  */
-import { mixedSince } from '../../machine/barrier/limits.js'
 import type { Command } from '../../machine/command.js'
 import { baseVersion, machineVersion, versionNeeded } from '../../machine/version.js'
 import { type Protocol, protocol } from './versions.js'
@@ -21,14 +20,4 @@ export const productAbilities: Abilities = { protocol, canApply: machineVersion,
 /** The version of the machine in a room that this code founds or leads, and the least that it asks of a peer. */
 export function foundingVersion({ canApply }: Pick<Abilities, 'canApply'>): number {
   return Math.min(canApply, baseVersion)
-}
-
-/**
- * The version of the machine that this code asks for with a command. Below `mixedSince` a change of `count` begins a
- * barrier anew, and a leader of 0.16.0 raises a room to that version only for a command that asks for it (S19).
- */
-export function versionToAsk({ canApply, versionNeeded }: Abilities, command: Command): number {
-  const needed = versionNeeded(command)
-  const hasBarrierOptions = 'stages' in command
-  return hasBarrierOptions ? Math.max(needed, Math.min(canApply, mixedSince)) : needed
 }

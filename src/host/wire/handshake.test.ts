@@ -152,16 +152,16 @@ describe('[F1] versions', () => {
   })
 
   it('[F5] a peer that cannot apply the entries of the room is refused on both sides, as soon as the version rises', () => {
-    const [ann, bob] = [setUp(self('ann'), lineage, { canApply: 10 }), setUp(self('bob'), lineage, { canApply: 9 })]
-    ann.peers.setRoomVersion(10)
+    const [ann, bob] = [setUp(self('ann'), lineage, { canApply: 11 }), setUp(self('bob'), lineage, { canApply: 10 })]
+    ann.peers.setRoomVersion(11)
     const [ab, ba] = [ann.up(new TestLink('bob')), bob.up(new TestLink('ann'))]
     for (const { data } of ab.sent.splice(0)) bob.peers.receive(ba, data)
     for (const { data } of ba.sent.splice(0)) ann.peers.receive(ab, data)
     expect([ann.heard, bob.heard]).toEqual([['refused bob version'], ['refused ann version']])
-    const met = meet({ canApply: 10 }, { canApply: 9 })
-    expect(met.ann.peers.peer('bob')?.canApply).toBe(9)
+    const met = meet({ canApply: 11 }, { canApply: 10 })
+    expect(met.ann.peers.peer('bob')?.canApply).toBe(10)
     met.ann.heard.length = 0
-    met.ann.peers.setRoomVersion(10)
+    met.ann.peers.setRoomVersion(11)
     expect(met.ann.heard).toEqual(['refused bob version', 'unreachable bob local'])
     met.carry()
     expect(met.bob.heard).toContain('refused ann version')

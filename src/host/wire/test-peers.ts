@@ -1,4 +1,5 @@
 /** Peers with links for the tests of this folder. */
+import { baseVersion } from '../../machine/version.js'
 import type { Lane, Link, LinkKind } from '../../network/link.js'
 import type { Lineage } from '../../storage/storage.js'
 import { type Abilities, productAbilities } from './abilities.js'
@@ -85,7 +86,7 @@ export const hello: HelloItem = {
   founded: true,
   joined: true,
   resident: false,
-  canApply: 9,
+  canApply: baseVersion,
   roomVersion: 1,
 }
 export const ping: Item = { type: 'ping', time: 1 }

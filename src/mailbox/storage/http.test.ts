@@ -1,5 +1,11 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { type AnswerHead, headLine, mailboxContentType, mailboxRefusals } from '../../signaling/mailbox-protocol.js'
+import {
+  type AnswerHead,
+  headLine,
+  mailboxContentType,
+  mailboxRefusals,
+  pieceBytesMin,
+} from '../../signaling/mailbox-protocol.js'
 import { mailbox } from '../index.js'
 import { type HttpStorageOptions, httpStorage, keepaliveMax } from './http.js'
 
@@ -87,12 +93,14 @@ describe('[X5] a put', () => {
   ])("that fails without an answer names a proxy's limit only if the server %s", async (_, isUp) => {
     // A browser hides the 413 of another origin, since it has no header of CORS.
     fetch.mockImplementation(async (_, { body }) => {
-      if (isUp && !(body instanceof Blob)) return answer({ ids: [] })
+      if (isUp && !(body instanceof Blob)) return answer({ ids: [], received: pieceBytesMin })
       throw new TypeError('Failed to fetch')
     })
-    const error = await open()
+    const failure = open()
       .put(box, id, new Uint8Array(2_000_000), [])
       .catch((error: unknown) => error)
+    await vi.runAllTimersAsync()
+    const error = await failure
     expect(error).toMatchObject({ reason: 'unreachable' })
     expect(String(error).includes('client_max_body_size')).toBe(isUp)
   })
@@ -119,10 +127,11 @@ describe('[X5] a put', () => {
     expect(await open().put(box, id, new Uint8Array(1), [])).toEqual(result)
   })
 
-  test('sends a large copy as a Blob without a type, which would need a preflight', async () => {
+  test('sends a large piece as a Blob without a type, which would need a preflight', async () => {
+    fetch.mockResolvedValueOnce(answer({ received: pieceBytesMin }))
     await open().put(box, id, new Uint8Array(100_000).fill(65), [])
     const body = fetch.mock.lastCall?.[1].body as Blob
-    expect([body.type, (await body.text()).split('\n')[1]]).toEqual(['', 'A'.repeat(100_000)])
+    expect([body.type, (await body.text()).split('\n')[1]]).toEqual(['', 'A'.repeat(100_000 - pieceBytesMin)])
   })
 
   test("uploads nothing above the server's limit, until that is raised", async () => {
@@ -167,18 +176,18 @@ test.each<[string, string, () => Response]>([
   ['a full server', 'limit', () => answer({ refused: 'bytes' })],
   ['a busy server', 'unreachable', () => answer({ refused: 'transferBytes' })],
   ['a foreign origin', 'denied', () => answer({ refused: 'origin' })],
-  ['a download that is cut short', 'unreachable', () => answer({ bytes: 5 }, 'four')],
-  ['a download that is too long', 'unreachable', () => answer({ bytes: 3 }, 'four')],
+  ['a download that is cut short', 'unreachable', () => answer({ ids: [], bytes: 5 }, 'four')],
+  ['a download that is too long', 'unreachable', () => answer({ ids: [], bytes: 3 }, 'four')],
   ['an answer without a head', 'unreachable', () => new Response('null\n', { headers })],
 ])('[X5] %s is %s', async (_, reason, respond) => {
   fetch.mockResolvedValue(respond())
   const message = expect.not.stringContaining('sesame')
-  await expect(open().get(box, id)).rejects.toMatchObject({ name: 'MailboxError', reason, message })
+  await expect(open().list(box)).rejects.toMatchObject({ name: 'MailboxError', reason, message })
   expect(vi.getTimerCount()).toBe(0)
 })
 
-test('[X5] a download reports its progress, and fails only after 15 s without a byte', async () => {
-  fetch.mockImplementation(async (_, { signal }) => {
+test('[X5] a download reports its progress, and asks for the rest only after 15 s without a byte', async () => {
+  fetch.mockImplementationOnce(async (_, { signal }) => {
     const start = (stream: ReadableStreamDefaultController): void => {
       for (const [index, piece] of ['{"bytes"', ':9}\nab', 'cd'].entries())
         setTimeout(() => stream.enqueue(new TextEncoder().encode(piece)), index * 14_000)
@@ -186,10 +195,12 @@ test('[X5] a download reports its progress, and fails only after 15 s without a 
     }
     return new Response(new ReadableStream({ start }), { headers })
   })
-  const [onProgress, onError] = [vi.fn(), vi.fn()]
-  open({ onProgress }).get(box, id).catch(onError)
+  fetch.mockResolvedValueOnce(answer({ from: 4, bytes: 5 }, 'efghi'))
+  const onProgress = vi.fn()
+  const copy = open({ onProgress }).get(box, id)
   await vi.advanceTimersByTimeAsync(28_000 + 14_999)
-  expect([onProgress.mock.calls.join(' '), onError.mock.calls]).toEqual(['2,9 4,9', []])
-  await vi.advanceTimersByTimeAsync(1)
-  expect(onError.mock.calls).toMatchObject([[{ reason: 'unreachable', message: expect.stringContaining('in time') }]])
+  expect([onProgress.mock.calls.join(' '), sent('from')]).toEqual(['2,9 4,9', [0]])
+  await vi.advanceTimersByTimeAsync(1_000)
+  expect(sent('from')).toEqual([0, 4])
+  expect(new TextDecoder().decode(await copy)).toBe('abcdefghi')
 })

@@ -64,12 +64,11 @@ export class Downloads {
       const had = this.#begun.get(id) ?? new Uint8Array()
       let got = [had]
       try {
-        // During an upgrade, a process of 0.16.0 may answer with the whole copy.
-        const { head, copy } = await ask(had.length, (bytes, { from }) => {
-          got = from ? [had, bytes] : [bytes]
+        const { copy } = await ask(had.length, (bytes) => {
+          got = [had, bytes]
         })
         this.#begun.delete(id)
-        return copy && head.from ? concatBytes(had, copy) : copy
+        return copy && had.length > 0 ? concatBytes(had, copy) : copy
       } catch (error) {
         const begun = concatBytes(...got)
         if (begun.length > had.length) {

@@ -1,7 +1,4 @@
-/**
- * A page that cannot read its box asks the others whether their history has the box's work (X13). Pages of 0.16.0 ignore
- * the question.
- */
+/** A page that cannot read its box asks the others whether their history has the box's work (X13). */
 import type { MailboxParts } from '../../client/page/mailbox.js'
 import type { Value } from '../../shared/value.js'
 import { encodeValue } from '../../shared/value.js'

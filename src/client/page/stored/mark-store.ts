@@ -72,8 +72,7 @@ export class BrowserMarks implements MarkStore {
 
   claim(onlost: () => void): string {
     const [key, channel, ended] = [
-      // A page of 0.16.0 takes over the marks of a suspended page only under such a key.
-      `${markPrefix}askable:${crypto.randomUUID()}`,
+      `${markPrefix}${crypto.randomUUID()}`,
       new BroadcastChannel(this.#name),
       new AbortController(),
     ]
