@@ -14,6 +14,7 @@ describe.each([
   ['0.9.0', 'machine-0.9.0.json'],
   ['0.13.0', 'machine-0.13.0.json'],
   ['0.16.0', 'machine-0.16.0.json'],
+  ['0.17.0', 'machine-0.17.0.json'],
 ])('a room of release %s', (_release, name) => {
   const file = new URL(`../../test/released/${name}`, import.meta.url)
   const { entries, snapshots } = JSON.parse(readFileSync(file, 'utf8')) as Recording

@@ -12,7 +12,8 @@ import type { Command, SessionId } from '../../src/machine/command.js'
 import { applyEntry, createMachine, encodeMachine } from '../../src/machine/machine.js'
 import { claimsOf, registered } from '../../src/machine/registry.js'
 import type { CarriedChange, FenceCheck } from '../../src/machine/store/command.js'
-import { acquire, lock, permits, put, release, roomOf, swap, transaction } from '../../src/machine/test-script.js'
+import { acquire, lock, permits, put, release, roomAt, swap, transaction } from '../../src/machine/test-script.js'
+import { machineVersion } from '../../src/machine/version.js'
 import { openRound, type Round } from '../../src/shared/round.js'
 import { encodeValue } from '../../src/shared/value.js'
 import { digestOf, type Recording } from './recording.js'
@@ -31,7 +32,7 @@ const lasting = { parties: 2, share: null, timeout: null, stages: [], count: 'us
 const version = process.argv[2]
 if (!/^\d+\.\d+\.\d+$/.test(version ?? '')) throw new Error('usage: test/released/record.ts VERSION, such as 0.2.0')
 
-const { script, sessions } = roomOf(...peers)
+const { script, sessions } = roomAt(machineVersion - 1, ...peers)
 const lives: Record<Peer, number> = { ann: 1, bob: 1, cid: 1, dan: 1 }
 /** The indexes that get a snapshot besides the regular ones. */
 const marked = new Set<number>()
@@ -573,20 +574,76 @@ function mixedRounds(): void {
   marked.add(script.index)
 }
 
+/** The room gets the newest version while a ballot and a barrier are open. */
+function raise(): void {
+  const responding = send('bob', { type: 'ballot.respond', prefix: 'old/' })
+  const plain = { value: encodeValue(1), accept: 2 / 3, parties: 1, timeout: null, fence: null }
+  send('ann', { type: 'ballot.propose', key: 'old/1', ...plain })
+  const cast = { call: 'o1', withdrawn: [] }
+  send('ann', { type: 'barrier.wait', name: 'old', ...lasting, value: encodeValue('o1'), cast })
+  marked.add(script.index)
+  script.raise()
+  marked.add(script.index)
+  end('ann', 'closed')
+  send('bob', { type: 'ballot.release', request: responding })
+}
+
+/** Ballots outlast the session of their proposer, and stop waiting for voters who have gone. */
+function outlastingBallots(): void {
+  const respond = (peer: Peer): number => send(peer, { type: 'ballot.respond', prefix: 'plan/' })
+  function propose(key: string): number {
+    const plain = { value: encodeValue(key), accept: 2 / 3, parties: 2, timeout: null, fence: null }
+    send('ann', { type: 'ballot.propose', key, ...plain, count: 'users' })
+    return Math.max(...(script.state.parts.get('ballot') as Ballots).open.keys())
+  }
+  const accept = (peer: Peer, ballot: number): number =>
+    send(peer, { type: 'ballot.vote', ballot, vote: 'accept', confidence: null, rationale: null })
+  for (const peer of ['bob', 'cid'] as const) respond(peer)
+
+  const followed = propose('plan/followed')
+  openAs('ann', 'zoe')
+  marked.add(script.index)
+  for (const peer of ['cid', 'ann'] as const) send(peer, { type: 'ballot.follow', ballot: followed })
+  for (const peer of ['bob', 'cid'] as const) accept(peer, followed)
+  for (const ballot of [followed, 1]) send('ann', { type: 'ballot.follow', ballot })
+
+  send('bob', { type: 'ballot.withdraw', ballot: propose('plan/withdrawn') })
+
+  const left = propose('plan/left')
+  send('cid', { type: 'ballot.leave', ballot: left })
+  marked.add(script.index)
+  accept('bob', left)
+
+  for (const how of ['closed', 'expired'] as const) {
+    const ballot = propose(`plan/${how}`)
+    accept('bob', ballot)
+    if (how === 'closed') script.close('cid', lives.cid)
+    else script.expire(sessions.cid, 6 * lease)
+    marked.add(script.index)
+    openAs('cid', 'max')
+    pass(2 * lease)
+    respond('cid')
+    accept('cid', ballot)
+  }
+}
+
 function roundOf(name: string): Round {
   return openRound(barrier.in(script.state).get(name))
 }
 
-/** One more barrier than a room remembers. It comes last, since each later snapshot has them all. */
+/** One more barrier than a room keeps earlier rounds for. It comes last, since each later snapshot has them all. */
 function remembered(): void {
-  const alone = { parties: 1, share: null, timeout: null, stages: [], count: 'users' } as const
-  for (let i = 0; i <= rememberedMax; i++) send('ann', { type: 'barrier.wait', name: `${i}`, ...alone })
+  for (let i = 0; i <= rememberedMax; i++) {
+    const vote = { value: encodeValue(i), cast: { call: `${i}`, withdrawn: [] } }
+    send('ann', { type: 'barrier.wait', name: `${i}`, ...lasting, parties: 1, ...vote })
+  }
 }
 
+raise()
 store('before/')
 for (const story of [locks, barriers, elections, ballots, queues, retries, calendars, carries]) story()
 for (const story of [users, barriersOfUsers, ballotsOfUsers, keptSeats, narrowWrites]) story()
-for (const story of [lastingVotes, carriedRounds, mixedArrivals, mixedRounds]) story()
+for (const story of [lastingVotes, carriedRounds, mixedArrivals, mixedRounds, outlastingBallots]) story()
 script.apply({ type: 'fork', epoch: 1, forkId: 'fork', seconds: 1_000_000, members: 2 })
 store('after/')
 remembered()
