@@ -1,4 +1,5 @@
 /** Takes all that a simulated browser has stored of a room, and gives it to a browser of another test network. */
+import type { TextStorage } from '../../src/client/page/platform.js'
 import type { Merges } from '../../src/contract/merges.js'
 import type { Incarnation } from '../../src/raft/entry.js'
 import type { Mark } from '../../src/shared/unsent-marks.js'
@@ -79,6 +80,19 @@ export async function writeDevice(world: World, browser: SimBrowser, recorded: D
   })
 }
 
+/** A `localStorage` that has those texts, and changes them. */
+export function textStorageOf(texts: Map<string, string>): TextStorage {
+  return {
+    get length() {
+      return texts.size
+    },
+    key: (index) => [...texts.keys()][index] ?? null,
+    getItem: (key) => texts.get(key) ?? null,
+    setItem: (key, text) => void texts.set(key, text),
+    removeItem: (key) => void texts.delete(key),
+  }
+}
+
 function diskOf(world: World, peerId: string, { incarnation, earlierLives, state }: Identity): SimDisk {
   const disk = new SimDisk(world, peerId)
   disk.memory.incarnation = incarnation
@@ -86,7 +100,8 @@ function diskOf(world: World, peerId: string, { incarnation, earlierLives, state
   const groups = [...state.groups].map(([group, { hardState, snapshot, entries }]) => ({
     group,
     hardState,
-    entries,
+    // An installed snapshot replaces the entries that a log keeps before it.
+    entries: entries.filter(({ index }) => index > (snapshot?.meta.index ?? 0)),
     ...(snapshot && { installed: snapshot }),
   }))
   disk.overwrite({ reset: true, ...(state.lineage && { lineage: state.lineage }), groups })
