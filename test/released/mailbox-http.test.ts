@@ -5,6 +5,7 @@ import { firstList } from '../../src/mailbox/storage/first-list.js'
 import { httpStorage } from '../../src/mailbox/storage/http.js'
 import { askForPass } from '../../src/mailbox/storage/pass.js'
 import { createToken, requireToken } from '../../src/signaling/index.js'
+import { lockDirectory } from '../../src/signaling/mailbox/directory-lock.js'
 import { changePass, newFolder, privateRoom } from '../../src/signaling/mailbox/test-mailbox.js'
 import { isInHistory, previousRelease } from './builds.js'
 import { loadServerCode, type ServerCode, todaysServers } from './mailbox-code.js'
@@ -42,6 +43,16 @@ describe.each([previousRelease].filter(isInHistory))('[X5] release %s', (release
     for (const asked of [{}, { token: pass, next: null }, { token: pass }])
       states.push(await pages.askForPass({ ...place, token: '', ...asked }))
     expect(states).toEqual(['none', 'fits', 'replaced', 'fits', 'deleted'])
+  })
+
+  it("as the server keeps today's from its directory by `server.lock`, until it has stopped", async () => {
+    loaded ??= loadServerCode(release)
+    const directory = newFolder()
+    const server = await (await loaded).createSignalingServer({ host: '127.0.0.1', port: 0, mailbox: { directory } })
+    onTestFinished(() => server.close())
+    await expect(lockDirectory(directory, 0)).rejects.toMatchObject({ code: 'EBUSY' })
+    await server.close()
+    onTestFinished(await lockDirectory(directory, 0))
   })
 
   it('as the server adds the copies that its page lacks to a list', async () => {

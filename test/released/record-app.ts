@@ -47,6 +47,8 @@ export interface RecordedApp {
     readonly restored: Texts
     /** The `sessionStorage` of a tab that has removed `shopping`. */
     readonly removed: Texts
+    /** From 0.17.0 on, that mark is in `localStorage` instead. */
+    readonly removedInBrowser?: Texts
     /** The `localStorage` of `justMade`, after **I have a link**. */
     readonly declined: Texts
   }
@@ -138,9 +140,10 @@ code.openLook(`comity:look/${address}`, version.id, version.at)
 const [restored, removed, declined] = [newStorage(), newStorage(), Object.assign(newStorage(), { ...tablet })]
 Object.assign(globalThis, { sessionStorage: restored, localStorage: declined })
 code.closeLook(`comity:look/${address}`, { ...version, isNewTab: false }, version.id)
-Object.assign(globalThis, { sessionStorage: removed })
-code.noteRemoved(link.slice(-40))
 code.noteDeclined(made.link.slice(-40))
+const removedInBrowser = newStorage()
+Object.assign(globalThis, { sessionStorage: removed, localStorage: removedInBrowser })
+code.noteRemoved(link.slice(-40))
 
 const recorded: RecordedApp = {
   copies: trip.copies,
@@ -154,6 +157,11 @@ const recorded: RecordedApp = {
     looking: { ...ann.tab, ...looking } as Texts,
     justMade: { local: { ...tablet } as Texts, session: made.tab },
   },
-  marks: { restored: { ...ann.tab, ...restored }, removed: { ...removed }, declined: { ...declined } },
+  marks: {
+    restored: { ...ann.tab, ...restored },
+    removed: { ...removed },
+    removedInBrowser: { ...removedInBrowser },
+    declined: { ...declined },
+  },
 }
 writeFileSync(new URL(`app-${release}.json.gz`, import.meta.url), gzipSync(JSON.stringify(recorded)), { flag: 'wx' })

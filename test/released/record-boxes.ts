@@ -11,11 +11,14 @@ import { gzipSync } from 'node:zlib'
 import { releaseNamed } from '../../bench/release.js'
 import type { MailboxStorage } from '../../src/mailbox/index.js'
 import type { SignalingServerOptions } from '../../src/signaling/index.js'
+import { accountAt, enterAs } from '../../src/signaling/server/test-logins.js'
 import { Bench, enterMessage } from '../../src/signaling/test-kit.js'
+import { isBefore } from './builds.js'
 import { loadServerCode } from './mailbox-code.js'
 import {
   box,
   copyOf,
+  identify,
   idleMs,
   largeCopy,
   lastUsedAt,
@@ -24,8 +27,10 @@ import {
   packDirectory,
   privateRoom,
   put,
+  putPiece,
   type RecordedBoxes,
 } from './stored-boxes.js'
+import { type Copies, storageOf as ownStorageOf } from './stored-mailbox.js'
 import { startWorker } from './worker-in-node.js'
 
 const release = releaseNamed(process.argv[2] ?? '')
@@ -57,6 +62,42 @@ async function serve(options: SignalingServerOptions): Promise<void> {
   await bench.dispose()
 }
 
+async function logIn(): Promise<NonNullable<RecordedBoxes['logins']>> {
+  const [directory, database, bench] = [join(folder, 'logins'), join(folder, 'logins.sqlite'), new Bench()]
+  let loggedOut = ''
+  const server = await code.createSignalingServer({
+    ...{ host: '127.0.0.1', port: 0, settleMs: 0, mailbox: { directory } },
+    identify: (request) => request.headers['cookie'] !== loggedOut && identify(request),
+  })
+  const enter = async (cookie: string) =>
+    enterAs(bench, server.url, { cookie }, await accountAt(server.url, { cookie }), cookie)
+  const [ben, phone] = [await enter('ben'), await enter('ann phone')]
+  loggedOut = 'ann phone'
+  await server.recheck('ann')
+  await phone.closed
+  const [{ user: removed }, ofNode] = [await ben.take('removal'), await accountAt(server.url, { cookie: 'ann' })]
+  await server.close()
+  await bench.dispose()
+
+  const storage = openObjectStorage(database)
+  const worker = startWorker(code, storage, { identify })
+  const accounts = { directory: ofNode, database: await accountAt(worker.url, { cookie: 'ann' }) }
+  worker.close()
+  storage.close()
+  return { directory: packDirectory(directory), removed, database: readFileSync(database, 'base64'), accounts }
+}
+
+async function beginUpload(): Promise<Copies> {
+  const copies = new Map<string, string>()
+  const mailbox = { storage: ownStorageOf(copies) }
+  const server = await code.createSignalingServer({ host: '127.0.0.1', port: 0, mailbox })
+  for (const from of [0, 40_000]) await putPiece(server.url, from, from + 40_000)
+  await server.close()
+  return Object.fromEntries(copies)
+}
+
+const later = !isBefore(release, '0.17.0') && { logins: await logIn(), pieces: await beginUpload() }
+
 const [directory, stateFile, database] = [
   join(folder, 'boxes'),
   join(folder, 'state.json'),
@@ -85,6 +126,7 @@ const recorded: RecordedBoxes = {
   stateFile: readFileSync(stateFile, 'utf8'),
   objectName: [...worker.names].join(),
   database: readFileSync(database, 'base64'),
+  ...later,
 }
 rmSync(folder, { recursive: true })
 writeFileSync(new URL(`boxes-${release}.json.gz`, import.meta.url), gzipSync(JSON.stringify(recorded), { level: 9 }), {

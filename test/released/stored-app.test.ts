@@ -13,7 +13,7 @@ import { storageOf } from './stored-mailbox.js'
 
 const unasked: AskName = () => expect.fail('the page has asked for a name')
 
-describe.each(['0.14.0', '0.15.0', '0.16.0'])('`openRoom` of %s has left', (release) => {
+describe.each(['0.14.0', '0.15.0', '0.16.0', '0.17.0'])('`openRoom` of %s has left', (release) => {
   const file = new URL(`app-${release}.json.gz`, import.meta.url)
   const { copies, link, users, phone, tabs, more, marks }: RecordedApp = JSON.parse(
     gunzipSync(readFileSync(file)).toString(),
@@ -128,7 +128,7 @@ describe.each(['0.14.0', '0.15.0', '0.16.0'])('`openRoom` of %s has left', (rele
 
   it('the mark of a removed room, which Back then does not open', async () => {
     vi.spyOn(performance, 'getEntriesByType').mockReturnValueOnce([{ type: 'back_forward' } as never])
-    const { about, location } = await open(link, () => ({ name: 'Eve' }), {}, marks.removed)
+    const { about, location } = await open(link, () => ({ name: 'Eve' }), marks.removedInBrowser, marks.removed)
     expect([about, location.href.includes(link.slice(-40))]).toEqual([undefined, false])
   })
 

@@ -6,11 +6,14 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { ServerObjectOptions } from '../../src/cloudflare/index.js'
 import type { MailboxStorage } from '../../src/mailbox/index.js'
 import { newFolder } from '../../src/signaling/mailbox/test-mailbox.js'
+import { accountAt, enterAs } from '../../src/signaling/server/test-logins.js'
 import { Bench, enterMessage } from '../../src/signaling/test-kit.js'
 import { todaysServers } from './mailbox-code.js'
 import {
   box,
+  copyInPieces,
   copyOf,
+  identify,
   idleMs,
   idsIn,
   largeCopy,
@@ -19,9 +22,11 @@ import {
   openRoom,
   privateRoom,
   put,
+  putPiece,
   type RecordedBoxes,
   unpackDirectory,
 } from './stored-boxes.js'
+import { storageOf } from './stored-mailbox.js'
 import { startWorker } from './worker-in-node.js'
 
 const bench = new Bench()
@@ -66,7 +71,7 @@ function startObject(recorded: RecordedBoxes, laterMs = 0, options?: ServerObjec
   return { worker, enter }
 }
 
-describe.each(['0.11.0', '0.12.0'])('a server of %s has left', (release) => {
+describe.each(['0.11.0', '0.12.0', '0.17.0'])('a server of %s has left', (release) => {
   const recorded = read(release)
 
   it('[X5] a directory with its boxes, and with the browsers to wait for', async () => {
@@ -126,5 +131,31 @@ describe.each(['0.12.0'])('a server of %s has also left', (release) => {
     const answer = await startObject(recorded, 600_000).enter(openRoom, 'newcomer')
     expect(answer).toHaveProperty('roomId', 'id of the room')
     expect(answer).not.toHaveProperty('unsureMs')
+  })
+})
+
+describe('a server of 0.17.0 has also left', () => {
+  const recorded = read('0.17.0')
+  const { directory, removed, database, accounts } = recorded.logins ?? expect.fail('no recording')
+
+  it("[W9][W10] a directory whose `login.key` gives the room's secret, and whose `signaling.json` has a logout", async () => {
+    expect(Object.keys(directory)).toEqual(expect.arrayContaining(['login.key', 'server.lock', 'signaling.json']))
+    const { url } = await bench.server({ identify, mailbox: { directory: unpackDirectory(directory, newFolder()) } })
+    expect(await accountAt(url, { cookie: 'ann' })).toEqual(accounts.directory)
+    const { answer } = await enterAs(bench, url, { cookie: 'ann' }, accounts.directory)
+    expect(answer).toMatchObject({ type: 'entered', removals: [{ user: removed, ms: 0 }] })
+  })
+
+  it("[W9] a Durable Object whose `loginKey` gives the room's secret", async () => {
+    const { worker } = startObject({ ...recorded, database }, 0, { identify })
+    expect(await accountAt(worker.url, { cookie: 'ann' })).toEqual(accounts.database)
+  })
+
+  it("[X5] the pieces of an upload in an app's own storage, which the last piece completes", async () => {
+    const { url } = await bench.server({
+      mailbox: { storage: storageOf(new Map(Object.entries(recorded.pieces ?? {}))) },
+    })
+    expect(await putPiece(url, 80_000, 100_000)).toEqual({ ids: [copyInPieces.id] })
+    expect(await idsIn(todaysServers.httpStorage({ url, address: openRoom }))).toEqual([copyInPieces.id])
   })
 })

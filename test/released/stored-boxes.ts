@@ -5,6 +5,9 @@ import { dirname, join } from 'node:path'
 import { DatabaseSync, type SQLInputValue } from 'node:sqlite'
 import type { ObjectStorage } from '../../src/cloudflare/platform.js'
 import type { MailboxStorage } from '../../src/mailbox/index.js'
+import { type Account, type AnswerHead, headLine, mailboxQuery } from '../../src/signaling/mailbox-protocol.js'
+import type { Identify } from '../../src/signaling/public.js'
+import type { Copies } from './stored-mailbox.js'
 
 export interface RecordedBoxes {
   /** When it was recorded, ms since 1970. */
@@ -17,6 +20,16 @@ export interface RecordedBoxes {
   readonly objectName: string
   /** That object's SQLite file, in base64. */
   readonly database: string
+  /** From 0.17.0 on. The same of servers with `identify`, and the account of `ann` at each. */
+  readonly logins?: {
+    /** Ann's phone has logged out, and Ben was told to cut the key `removed`. */
+    readonly directory: Readonly<Record<string, string>>
+    readonly removed: unknown
+    readonly database: string
+    readonly accounts: Readonly<Record<'directory' | 'database', Account & { address: string }>>
+  }
+  /** From 0.17.0 on. An app's own storage that has the first two pieces of `copyInPieces`. */
+  readonly pieces?: Copies
 }
 
 export interface Copy {
@@ -51,6 +64,22 @@ export function put(storage: MailboxStorage, { id, bytes }: Copy, ...replaced: C
     bytes,
     replaced.map(({ id }) => id),
   )
+}
+
+export const copyInPieces: Copy = copyOf('in pieces', 100_000)
+
+/** Sends those bytes of `copyInPieces` to the box of the open room. */
+export async function putPiece(url: string, from: number, to: number): Promise<AnswerHead> {
+  const { id, bytes } = copyInPieces
+  const head = headLine({ type: 'put', room: openRoom, box, id, bytes: bytes.length, replaces: [], from, to })
+  const body = Buffer.concat([Buffer.from(head), bytes.subarray(from, to)])
+  return (await fetch(`${url.replace(/^ws/, 'http')}?${mailboxQuery}`, { method: 'POST', body })).json()
+}
+
+/** A cookie is the name of its person, and may go on with that of a device. */
+export const identify: Identify = ({ headers }) => {
+  const [user = ''] = String(headers['cookie']).split(' ')
+  return { user, name: user, space: 'acme' }
 }
 
 /** The copies that the box lists, sorted. Each id is computed from the bytes that `get` returns. */

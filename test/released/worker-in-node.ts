@@ -58,8 +58,12 @@ export function startWorker(code: ServerCode, storage: ObjectStorage, options?: 
     }
     Object.assign(globalThis, { WebSocketPair })
     await fetch(url, { headers: { upgrade: 'websocket' } })
-    for (const message of messages) listeners.get('message')?.({ data: JSON.stringify(message) } as never)
-    return inbox.take((message): message is ServerMessage => message.type === answer, answer)
+    const take = (type: string) => inbox.take((message): message is ServerMessage => message.type === type, type)
+    for (const message of messages) {
+      listeners.get('message')?.({ data: JSON.stringify(message) } as never)
+      if (message.type === 'enter' && message !== messages.at(-1)) await take('entered')
+    }
+    return take(answer)
   }
 
   return {
