@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Value } from '../../src/index.js'
-import { type Item, itemsOf, placeAbove } from './list.js'
+import { type Item, itemsOf, movePrefix, placeAbove } from './list.js'
 
 type Values = Record<string, Value>
 
@@ -26,4 +26,13 @@ test('keys without a place are no item', () => {
 test('a board of 0.16.0 keeps its moves, its deletions and their undos', () => {
   const moved = { 'a/place': 'a0', 'a/text': 'A', 'b/place': 'Zz', 'b/text': 'B', 'b/deleted': false }
   expect(textsOf({ ...moved, 'c/place': 'a2', 'c/text': 'C', 'c/deleted': true })).toEqual(['B', 'A'])
+})
+
+test('a board of 0.17.0 keeps its moves', () => {
+  const [a, b] = [
+    '1799524219612-1a33120e-1b9d-4cda-9dd9-e53f80b55f0a',
+    '1799524219613-44bd1bf3-3cac-49bc-85ab-dd52ca47a91d',
+  ]
+  const keys = { [`${a}/place`]: 'a0', [`${a}/text`]: 'A', [`${b}/place`]: 'a1', [`${b}/text`]: 'B' }
+  expect(textsOf(keys, { [`move/item/${b}/`.replace(movePrefix, '')]: 'Zz' })).toEqual(['B', 'A'])
 })

@@ -7,6 +7,8 @@ import { generateKeyBetween, generateNKeysBetween } from 'fractional-indexing'
 import type { Revised, Store, Value } from '../../src/index.js'
 
 export const itemPrefix = 'item/'
+/** The variable of an item's last move has this before the item's prefix. */
+export const movePrefix = 'move/'
 
 export interface Item {
   /** Begins each of its keys. */

@@ -2,7 +2,7 @@
 import type { Room, Store, Value } from '../../src/index.js'
 import { byId, messageOf, setText } from '../frame/dom.js'
 import { openRoomPage } from '../frame/room-page.js'
-import { addItems, type Item, itemPrefix, itemsOf, placeAbove } from './list.js'
+import { addItems, type Item, itemPrefix, itemsOf, movePrefix, placeAbove } from './list.js'
 import { createRow, type Row } from './row.js'
 
 let items: readonly Item[] = []
@@ -11,7 +11,7 @@ function showBoard(room: Room): void {
   const store: Store = room.store
   const keys = store.observeAll(itemPrefix, { optimistic: true })
   // Two moves of one item are not worth a question.
-  const moves = room.variables<Value>('move/', { conflict: 'last-writer-wins' })
+  const moves = room.variables<Value>(movePrefix, { conflict: 'last-writer-wins' })
   const [list, input] = [byId('items', HTMLElement), byId('add-text', HTMLInputElement)]
   const rows = new Map<string, Row>()
   const fail = (error: unknown): void => setText(byId('failure', HTMLElement), `Not saved: ${messageOf(error)}.`)

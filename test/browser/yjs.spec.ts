@@ -176,6 +176,23 @@ test('edits in pagehide outlive a reload, also if the browser drops their writes
   expect(await leftOf(), 'after forget()').toEqual([])
 })
 
+test('[S26] the edits and the write that a page of 0.17.0 has left in localStorage arrive', async ({ meet }) => {
+  const meadow = await meet('one browser')
+  const { room } = meadow
+  // That release has written these texts in `pagehide`: never change one.
+  const left = {
+    [`comity-yjs:"${room}":"notes":1942954240`]: 'AQGAwryeBwAEAQR0ZXh0Cmxhc3Qgd29yZHMA',
+    [`comity:unsent:${room.length}:${room}:unsent:askable:bef380f6-1c3c-476d-9a47-49a739197ae2`]:
+      'pGlkb2N1bWVudHOAZ2hpc3Rvcnn3ZnBlZXJJZHZqYVhwVDJQUHdrUFlBYWRlSnBpM1Z3Z3dhaXRpbmelYmF0GwAAAaL8ANsxYmlkay94VU1rYjd0K2djZW5vbmNldi1pRFBXc0dta3F2bnNkQkFzWFUwVkFldm90ZXOAZndyaXRlc4GmZWd1YXJkZG5vbmVnaXNCbGluZPVja2V5ZG5vdGVocmV2aXNpb24CZXZhbHVlRWRsYXN0ZnZhbHVlc4IAGhYpKrM=',
+  }
+  const tab = await meadow.open(({ page }) => page.evaluate((left) => void Object.assign(localStorage, left), left))
+  await openNotes(tab, 'Ann')
+  await expect.poll(async () => [await textOf(tab), await tab.get('note')]).toEqual(['last words', 'last'])
+  await expect
+    .poll(() => tab.page.evaluate((keys) => keys.filter((key) => key in localStorage), Object.keys(left)))
+    .toEqual([])
+})
+
 test('after aborted writes the copy stores the whole document again', async ({ meet }) => {
   const meadow = await meet('one browser')
   const tab = await meadow.open()

@@ -284,6 +284,18 @@ describe('the to-do list', () => {
     expect([ann.texts(), again.texts()]).toEqual(['a c b', 'a c b'])
   })
 
+  it('keeps the order of a list that the recipe of 0.17.0 has stored', async () => {
+    const { a, ann, all, meet, ids } = await apart('moves of 0.17.0')
+    await all(...ids.map((id) => ann.remove(id)))
+    const stored = {
+      'todo/4017bbb0-99cb-4108-83a5-a6ef6af0c238': { isDeleted: false, isDone: false, place: 'a0nU4lEG', text: 'a' },
+      'todo/48dac98e-76ff-4d1c-b114-1064d4a8122a': { isDeleted: false, isDone: false, place: 'a0usLxGh', text: 'b' },
+      'todo-move/48dac98e-76ff-4d1c-b114-1064d4a8122a': { place: 'ZzPMRbMV' },
+    }
+    await all(...Object.entries(stored).map(([name, value]) => a.page.room.variable(name).set(value)))
+    expect(await meet()).toBe('b a')
+  })
+
   it('keeps the order of a list whose moves are stored as edits of the field `place`', async () => {
     const { ann, all, meet, ids } = await apart('stored moves')
     await all(ann.edit(ids[2], 'place', 'Y00'))

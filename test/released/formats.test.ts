@@ -2,13 +2,18 @@
 import { createHash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { build, type Plugin } from 'esbuild'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { root } from '../../scripts/tree.js'
 import { allRooms, remember } from '../../src/app/link/known-rooms.js'
 import { readMadePasses } from '../../src/app/link/made-passes.js'
+import { readRow, writeRow } from '../../src/app/login/row.js'
 import { storedNotes } from '../../src/client/page/life/stored-notes.js'
 import { AnswerNotes } from '../../src/client/variables/answer-notes.js'
 import { decodeBackup, encodeBackup } from '../../src/host/backup/format.js'
 import { decodeFrame, encodeFrame, type Frame } from '../../src/host/wire/frame.js'
+import { TabNote } from '../../src/mailbox/witness/tab-note.js'
 import { SignalSeal } from '../../src/network/signal-seal.js'
 import { readCode, writeCode } from '../../src/pairing/code.js'
 import { lifeInNote, noteOf } from '../../src/shared/note.js'
@@ -17,6 +22,7 @@ import { createSignalingServer } from '../../src/signaling/index.js'
 import { readStateFile } from '../../src/signaling/rooms/state-file.js'
 import { type Body, readMessage, topicOf, writeMessage } from '../../src/signaling/transport/messages.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
+import { textStorageOf } from './stored-devices.js'
 
 const incarnation = { counter: 3, nonce: 'nonce' }
 
@@ -214,5 +220,94 @@ describe('as in release 0.16.0', () => {
     vi.stubGlobal('indexedDB', { open })
     onTestFinished(() => void vi.unstubAllGlobals())
     expect(await readMadePasses('trip', '94651f5330d0f9e318a668ed30ef79fbb31cbb5a')).toEqual(passes)
+  })
+})
+
+describe('as in release 0.17.0', () => {
+  it('the last login of a name has this key and text in localStorage', () => {
+    const stored = {
+      'comity:login/crm':
+        '{"user":"ann","name":"ann","space":"acme","secret":"c2b3cbdd6a3f1f9f319bbf6d59199627da0d80a4","stamp":"7e1a4b22d695c447422acce6c9025f78"}',
+      'comity:login/chat':
+        '{"user":"ann","name":"ann","space":"acme","secret":"c2b3cbdd6a3f1f9f319bbf6d59199627da0d80a4","stamp":"7e1a4b22d695c447422acce6c9025f78","isEnded":true}',
+    }
+    const texts = new Map(Object.entries(stored))
+    vi.stubGlobal('document', {})
+    vi.stubGlobal('localStorage', textStorageOf(texts))
+    onTestFinished(() => void vi.unstubAllGlobals())
+    const [crm, chat] = [readRow('crm'), readRow('chat')]
+    expect(crm).toMatchObject({ user: 'ann', name: 'ann', space: 'acme' })
+    expect(chat).toEqual({ ...crm, isEnded: true })
+    texts.clear()
+    writeRow('crm', crm ?? null)
+    writeRow('chat', chat ?? null)
+    expect(Object.fromEntries(texts)).toEqual(stored)
+  })
+
+  it.each([
+    ['server-down', '1800000000000 room-upt6wccp 11iv12gp', { history: 'room-upt6wccp 11iv12gp' }],
+    ['recovered', '1800000000000 ', {}],
+  ])('the note `%s` for other tabs has this key and text in localStorage', (name, text, more) => {
+    const [stored, at] = [[`comity:tabs:4:trip:${name}`, text] as const, 1_800_000_000_000]
+    const texts = new Map([stored])
+    const [platform, clock] = [{ textStorage: () => textStorageOf(texts) }, { now: () => ({ wall: at + 1_000 }) }]
+    const note = new TabNote({ localName: 'trip', platform, connection: { clock } } as never, name)
+    expect(note.read()).toEqual({ at, ...more })
+    texts.clear()
+    note.write({ at, ...more })
+    expect([...texts]).toEqual([stored])
+  })
+
+  describe("the team's app", () => {
+    /** The repository installs none of that app's packages, so these stand in for them and for the app's database. */
+    const stubs: Readonly<Record<string, string>> = {
+      comity: 'export const forget = async () => {}',
+      'better-auth/api': 'export const createAuthMiddleware = (hook) => hook',
+      'better-auth/cookies': "export const parseCookies = (text) => new Map([text.split('=')])",
+      './photo-cache.ts': 'export const erasePhotos = () => {}',
+      './uploads.tsx': 'export const uploading = []',
+      './records.ts': 'export const findDocument = () => {}',
+      './settings.ts': "export const [key, origin] = ['k'.repeat(64), 'https://docs.example.org']",
+      react: 'export const useSyncExternalStore = () => {}',
+    }
+
+    async function load(...files: string[]) {
+      const outfile = join(temporaryPath(), 'team.mjs')
+      const setup: Plugin['setup'] = ({ onResolve, onLoad }) => {
+        onResolve({ filter: /./ }, ({ path }) => (path in stubs ? { path, namespace: 'stub' } : null))
+        onLoad({ filter: /./, namespace: 'stub' }, ({ path }) => ({ contents: stubs[path] ?? '' }))
+      }
+      const contents = files.map((file) => `export * from './${file}'`).join('\n')
+      const [stdin, plugins] = [{ contents, resolveDir: join(root, 'starter/team') }, [{ name: 'stubs', setup }]]
+      await build({ stdin, outfile, plugins, bundle: true, format: 'esm', platform: 'node' })
+      return import(/* @vite-ignore */ pathToFileURL(outfile).href)
+    }
+
+    it("takes this cookie for a login's pass", async () => {
+      const { passOf } = await load('server/passes.ts')
+      const cookie = 'pass=ann.1800000000000.def5224105ba2536ec29e9adeb7ff09d8f067c34e0b02cfc8bc245877e86167b'
+      expect(passOf({ cookie })).toEqual({ user: 'ann', since: 1_800_000_000_000 })
+    })
+
+    it("has these keys in localStorage for a draft's base, and for a document that has not arrived", async () => {
+      const { isOutdated, noteCopy, writeDraft } = await load('src/copies.ts', 'src/draft.ts')
+      const stored = {
+        'missing/report': 'true',
+        'title/report': 'Report',
+        'room/report': 'of the report',
+        'base/report': 'The summary',
+        'draft/report': 'Her draft',
+      }
+      const texts = new Map(Object.entries(stored))
+      vi.stubGlobal('localStorage', textStorageOf(texts))
+      vi.stubGlobal('StorageEvent', Event)
+      vi.stubGlobal('dispatchEvent', () => true)
+      onTestFinished(() => void vi.unstubAllGlobals())
+      expect([isOutdated('report', 'The summary'), isOutdated('report', 'A newer one')]).toEqual([false, true])
+      texts.clear()
+      noteCopy({ id: 'report', secret: 'of the report', title: 'Report' })
+      writeDraft('report', 'Her draft', 'The summary')
+      expect(Object.fromEntries(texts)).toEqual(stored)
+    })
   })
 })
