@@ -270,8 +270,8 @@ const frames: readonly RoomMutant[] = [
   {
     ...versions,
     name: 'the machine is raised for a command although a member is too old',
-    find: '.every((canApply = version) => canApply >= version)',
-    replace: '.some((canApply = version) => canApply >= version)',
+    find: '.every((canApply = needed) => canApply >= needed)',
+    replace: '.some((canApply = needed) => canApply >= needed)',
     cites: ['F5'],
   },
 ]
