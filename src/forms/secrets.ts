@@ -25,6 +25,9 @@ export function isSecret(control: Control, name: string, place: string, places: 
 
 /** True for a field such as `cardNumber` or `user[otp]`. A box named `showPassword` holds no secret. */
 export function isNamedAsSecret(control: Control): boolean {
-  const wordsOf = (name: string): string => name.replace(/([a-z])(?=[A-Z])|[^a-zA-Z]+/g, '$1 ').toLowerCase()
-  return isTyped(control) && [control.name, control.id].some((name) => secretWords.test(` ${wordsOf(name)} `))
+  return isTyped(control) && [control.name, control.id].some(isSecretName)
+}
+
+export function isSecretName(name: string): boolean {
+  return secretWords.test(` ${name.replace(/([a-z])(?=[A-Z])|[^a-zA-Z]+/g, '$1 ').toLowerCase()} `)
 }

@@ -3,6 +3,7 @@ import { typeOf } from '../client/arguments.js'
 import type { Clock } from '../shared/instant.js'
 import { malformed, RecordError, statusOf } from './errors.js'
 import { Listeners } from './listeners.js'
+import { folded, unfolded } from './paths.js'
 import type { RecordId, RecordsOptions, RecordVersion, Versioned } from './types.js'
 import { copyOf, isGroup, type Values } from './values.js'
 
@@ -38,7 +39,7 @@ export class Backend {
   async save(id: RecordId, values: Values, version: RecordVersion): Promise<Loaded> {
     const call = `save(${JSON.stringify(id)})`
     const record = checkAnswer(
-      await this.#call(call, () => this.#options.save(id, copyOf(values, call), version)),
+      await this.#call(call, () => this.#options.save(id, unfolded(copyOf(values, call)), version)),
       call,
     )
     this.answered.tell(`${id}`, record, ++this.#order)
@@ -66,5 +67,5 @@ function checkAnswer(answer: unknown, call: string): Loaded {
   }
   if (version !== null && typeof version !== 'string' && !Number.isFinite(version))
     throw malformed(source, 'version', 'a string, a number, or null for a backend without versions', typeOf(version))
-  return { values: copyOf(values, source), version }
+  return { values: folded(copyOf(values, source)), version }
 }

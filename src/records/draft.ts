@@ -1,24 +1,50 @@
 /** A person's unsaved changes of one record, and how the backend's answers change them. All functions are pure. */
-import type { DraftState, RecordId, RecordVersion } from './types.js'
-import { differences, isAlike, pick, type Values } from './values.js'
+import { type Path, shapeOf } from './paths.js'
+import type { DraftState, FieldConflict, RecordId, RecordVersion } from './types.js'
+import { differences, isAlike, mapFields, only, pick, type Values } from './values.js'
+import { applied } from './walk.js'
 
-export interface Draft {
+/** What a page without the form has to know of its controls. Each list has shapes, such as `contacts.*.phone`. */
+export interface Kinds {
+  /** The textareas, whose texts merge by sentence and line. */
+  readonly prose: readonly string[]
+  readonly secrets?: readonly string[] | undefined
+  /** The selects, radios and checkboxes, whose numbers are no counts. */
+  readonly choices?: readonly string[] | undefined
+}
+
+export interface Draft extends Kinds {
   readonly id: RecordId
   /** For each field, the saved value that her form showed before she changed it. */
   readonly base: Values
   /** What her form shows. */
   readonly values: Values
-  /** The names of the form's textareas, so that a page without the form can merge. */
-  readonly prose: readonly string[]
-  /** Her changed fields as of her press of Save. Later typing is not sent. */
+  /** The record's dates as she saw them when she changed one. */
+  readonly beside?: Values | undefined
+  /** What goes to the backend, as of her press of Save. Later typing is not sent. */
   readonly due?: Values | undefined
+  /** What her form had then, in the fields that a resolver or the argument of `save` has changed. */
+  readonly typed?: Values | undefined
   /** The requests that the backend may have applied. */
   readonly sent?: readonly Attempt[] | undefined
-  /** The backend's values of the fields that overlap. */
+  /** The backend's values of the fields that she is asked about. */
   readonly asked?: Values | undefined
+  /** Why she is asked about each of those. Default: an overlap of the whole field. */
+  readonly doubts?: Readonly<Record<string, Doubt>> | undefined
   /** Her stored values of the fields that she changed again before the page had read this draft. */
   readonly earlier?: Values | undefined
+  /** Her fields with and without the rows that have left a plain form, which she may or may not have removed. */
+  readonly withRows?: Values | undefined
+  readonly withoutRows?: Values | undefined
   readonly fault?: { readonly state: 'waiting' | 'login' | 'refused'; readonly message: string } | undefined
+  /** True for a stored draft whose secrets were left out. */
+  readonly lacksSecrets?: boolean | undefined
+}
+
+export interface Doubt {
+  readonly reason: FieldConflict['reason']
+  /** The ids of the rows that overlap, if the field is a list that merges by row. */
+  readonly rows?: readonly string[] | undefined
 }
 
 /** One call of `save`, by the fields that she has changed. */
@@ -26,20 +52,24 @@ export interface Attempt {
   readonly version: RecordVersion
   /** What the backend had. */
   readonly over: Values
-  /** What her form had. */
+  /** What was due. */
   readonly mine: Values
-  /** The merge of the two. */
+  /** What her form had, where that differs. */
+  readonly typed?: Values | undefined
+  /** The merge of `over` and `mine`. */
   readonly values: Values
+  /** It has got a 409. */
+  readonly isRefused?: boolean | undefined
 }
 
 /** The fields that do not simply follow the backend. A draft without any is over. */
-export function touchedIn({ base, values, due, sent = [], asked, earlier }: Draft): string[] {
-  const held = Object.assign({}, due, asked, earlier, ...sent.map(({ mine }) => mine))
+export function touchedIn({ base, values, due, sent = [], asked, earlier, withRows }: Draft): string[] {
+  const held = Object.assign({}, due, asked, earlier, withRows, ...sent.map(({ mine }) => mine))
   return [...new Set([...differences(base, values), ...Object.keys(held)])]
 }
 
-export function questionsOf({ asked, earlier }: Draft): Values {
-  return { ...asked, ...earlier }
+export function questionsOf({ asked, earlier, withRows }: Draft): Values {
+  return { ...asked, ...withRows, ...earlier }
 }
 
 export function stateOf(draft: Draft): DraftState {
@@ -48,16 +78,45 @@ export function stateOf(draft: Draft): DraftState {
 }
 
 /** True for two texts that merge by sentence and line. */
-export function isProse(current: unknown, unsaved: unknown, field: string, prose: readonly string[]): boolean {
+export function isProse(current: unknown, unsaved: unknown, path: Path, { prose }: Kinds): boolean {
   if (typeof current !== 'string' || typeof unsaved !== 'string') return false
-  return prose.includes(field) || `${current}${unsaved}`.includes('\n')
+  return prose.includes(shapeOf(path)) || `${current}${unsaved}`.includes('\n')
+}
+
+/** True for a number that two writers can each reach from the old one, as two sales both write 99. */
+export function isCount(value: unknown, path: Path, { choices }: Kinds): boolean {
+  return typeof value === 'number' && path.at(-1) !== 'id' && !choices?.includes(shapeOf(path))
+}
+
+export function joinKinds(one: Kinds, other: Kinds): Kinds {
+  const join = (kind: keyof Kinds): string[] => [...new Set([...(one[kind] ?? []), ...(other[kind] ?? [])])]
+  return { prose: join('prose'), secrets: join('secrets'), choices: join('choices') }
+}
+
+/** Changes each part of a draft that has values of the record. */
+export function mapParts(draft: Draft, map: (values: Values) => Values): Draft {
+  const each = (parts: Record<string, Values | undefined>): object => mapFields(parts, (part) => part && map(part))
+  const { base, values, beside, due, typed, asked, earlier, withRows, withoutRows, sent } = draft
+  return {
+    ...draft,
+    ...each({ base, values, beside, due, typed, asked, earlier, withRows, withoutRows }),
+    sent: sent?.map((one) => ({
+      ...one,
+      ...each({ over: one.over, mine: one.mine, typed: one.typed, values: one.values }),
+    })),
+  }
 }
 
 /** The draft with the backend's values in all fields that she has not touched. */
 export function refreshed(draft: Draft, saved: Values): Draft {
   const touched = touchedIn(draft)
-  const [base, values] = [pick(draft.base, touched), pick(draft.values, touched)]
-  return { ...draft, base: { ...saved, ...base }, values: { ...saved, ...values } }
+  const rest = Object.fromEntries(Object.entries(saved).filter(([field]) => !touched.includes(field)))
+  const fresh = (part: Values): Values => {
+    const all = { ...rest, ...only(part, touched) }
+    // In the record's order.
+    return { ...only(all, Object.keys(saved)), ...all }
+  }
+  return { ...draft, base: fresh(draft.base), values: fresh(draft.values) }
 }
 
 /** Her stored draft, with the changes on top that she has made without seeing it. */
@@ -65,35 +124,50 @@ export function combined(stored: Draft, early: Draft): Draft {
   const [before, since] = [touchedIn(stored), touchedIn(early)]
   const twice = since.filter((field) => before.includes(field) && !isAlike(stored.values[field], early.values[field]))
   return {
+    ...early,
     ...stored,
-    base: { ...stored.base, ...pick(early.base, since), ...pick(stored.base, before) },
+    ...joinKinds(stored, early),
+    base: { ...stored.base, ...only(early.base, since), ...only(stored.base, before) },
     values: { ...stored.values, ...pick(early.values, since) },
     due: (stored.due ?? early.due) && { ...stored.due, ...early.due },
+    typed: { ...stored.typed, ...early.typed },
     sent: [...(stored.sent ?? []), ...(early.sent ?? [])],
     earlier: { ...stored.earlier, ...pick(stored.values, twice) },
   }
 }
 
 /**
- * The backend has these fields of the attempt, and `saved` is its record. Typing since then stays a change, and her next
- * save merges it with what else the field has got. `isHers` is false for a value that a colleague has gone on with.
+ * She has pressed Save with `input` in her form, of which the app has made `output`. What the argument of an earlier
+ * save has set stays due, unless she has changed that field since.
  */
-export function landed(
-  draft: Draft,
-  attempt: Attempt,
-  fields: readonly string[],
-  saved: Values,
-  isHers: (sent: unknown, now: unknown) => boolean = () => true,
-): Draft {
-  const [base, values, due] = [{ ...draft.base }, { ...draft.values }, { ...draft.due }]
+export function pressed(draft: Draft, fields: readonly string[], input: Values, output: Values): Draft {
+  const { due = {}, typed = {} } = draft
+  const isAsBefore = (field: string): boolean =>
+    field in due && field in typed && isAlike(typed[field], input[field]) && isAlike(input[field], output[field])
+  const next = { ...due, ...pick(output, fields), ...pick(due, fields.filter(isAsBefore)) }
+  const all = { ...due, ...typed, ...pick(input, fields) }
+  return { ...draft, due: next, typed: pick(all, differences(all, next)), fault: undefined }
+}
+
+/**
+ * The backend has these fields of the attempt, and has made `answer` of them. Typing since then stays a change, in the
+ * rows that now have their ids. Her next save merges it with what others have done to that field.
+ */
+export function landed(draft: Draft, attempt: Attempt, fields: readonly string[], answer: Values): Draft {
+  const [base, values] = [{ ...draft.base }, { ...draft.values }]
+  const [due, typed] = [{ ...draft.due }, { ...draft.typed }]
   for (const field of fields) {
-    const [mine, sent, now] = [attempt.mine[field], attempt.values[field], saved[field] ?? null]
-    if (isAlike(due[field], mine)) delete due[field]
-    const isOver = !(field in due) && isAlike(values[field], mine)
-    const isAllHers = isAlike(sent, mine) && isHers(sent, now)
-    base[field] = isOver || isAllHers ? now : mine
-    if (isOver) values[field] = now
+    const [mine, now] = [attempt.mine[field], answer[field] ?? null]
+    const input = { ...attempt.mine, ...attempt.typed }[field]
+    if (isAlike(due[field], mine)) for (const part of [due, typed]) delete part[field]
+    const isOver = !(field in due) && isAlike(values[field], input)
+    const hers = isOver ? now : applied(now, attempt.values[field], mine)
+    if (field in answer) base[field] = hers
+    else delete base[field]
+    values[field] = applied(hers, input, values[field])
+    if (field in due) due[field] = applied(hers, mine, due[field])
+    if (field in typed) typed[field] = applied(hers, input, typed[field])
   }
   const isDue = Object.keys(due).length > 0
-  return { ...draft, base, values, due: isDue ? due : undefined, sent: undefined, fault: undefined }
+  return { ...draft, base, values, due: isDue ? due : undefined, typed, sent: undefined, fault: undefined }
 }

@@ -1,9 +1,11 @@
 /** A person's drafts of one kind of record. All her tabs in this browser share them. */
 import type { DraftPlace } from '../app/drafts.js'
-import { combined, type Draft, touchedIn } from './draft.js'
+import { combined, type Draft, mapParts, touchedIn } from './draft.js'
 import { Listeners } from './listeners.js'
+import { folded } from './paths.js'
+import { savesSecret, storedOf, withOwnSecrets } from './secrets.js'
 import type { Surroundings } from './surroundings.js'
-import { decode, encode, isGroup } from './values.js'
+import { decode, encode, isGroup, only, type Values } from './values.js'
 
 export class Drafts {
   /** With true if another tab has made the change. */
@@ -12,6 +14,8 @@ export class Drafts {
   readonly #texts: Surroundings['texts']
   /** The drafts while there is no place for them. */
   readonly #held = new Map<string, Draft>()
+  /** Each draft with the secrets of this page, and the text that the browser had of it then. */
+  readonly #known = new Map<string, { readonly text: string | null; readonly draft: Draft }>()
   #place: DraftPlace | undefined
 
   constructor(kind: string, { texts, events }: Surroundings, signal: AbortSignal) {
@@ -38,6 +42,11 @@ export class Drafts {
     const early = [...this.#held]
     this.#held.clear()
     this.#place = place
+    // Release 0.17.0 has stored secrets.
+    for (const key of this.keys()) {
+      const draft = this.get(key)
+      if (draft && storedOf(draft) !== draft) this.#write(key, draft)
+    }
     for (const [key, draft] of early) {
       const stored = this.get(key)
       this.#write(key, stored ? combined(stored, draft) : draft)
@@ -50,14 +59,21 @@ export class Drafts {
   keys(): string[] {
     const prefix = this.#prefix
     if (!prefix) return [...this.#held.keys()]
-    return this.#texts.keys().flatMap((key) => (key.startsWith(prefix) ? key.slice(prefix.length) : []))
+    const stored = this.#texts.keys().flatMap((key) => (key.startsWith(prefix) ? key.slice(prefix.length) : []))
+    return [...new Set([...stored, ...this.#known.keys()])]
   }
 
   get(key: string): Draft | undefined {
-    if (!this.#prefix) return this.#held.get(key)
-    const found = decode(this.#texts.read(this.#prefix + key))
-    const isWhole = found && isGroup(found['base']) && isGroup(found['values']) && Array.isArray(found['prose'])
-    return isWhole ? (found as unknown as Draft) : undefined
+    if (!this.#prefix) {
+      this.#known.clear()
+      return this.#held.get(key)
+    }
+    const [text, known] = [this.#texts.read(this.#prefix + key), this.#known.get(key)]
+    if (known?.text === text) return known.draft
+    const stored = draftIn(text)
+    const draft = stored && known ? withOwnSecrets(stored, known.draft) : stored
+    this.#remember(key, text, draft)
+    return draft
   }
 
   /** A draft without changes is deleted. */
@@ -72,8 +88,11 @@ export class Drafts {
     if (draft) this.set(key, change(draft))
   }
 
+  /** False if a reload would lose her changes or her save. */
   isStored(key: string): boolean {
-    return this.#prefix ? this.#texts.isStored(this.#prefix + key) : !this.#held.has(key)
+    if (!this.#prefix) return !this.#held.has(key)
+    const draft = this.get(key)
+    return this.#texts.isStored(this.#prefix + key) && !(draft && savesSecret(draft))
   }
 
   /** Undefined until the person is known, and null after her logout. */
@@ -89,8 +108,33 @@ export class Drafts {
       return
     }
     const before = this.#texts.read(this.#prefix + key)
-    const text = draft ? encode(draft) : null
+    const stored = draft && storedOf(draft)
+    const text = stored && (stored === draft || touchedIn(stored).length > 0) ? encode(stored) : null
+    this.#remember(key, text, draft)
     if (text !== before) this.#texts.write(this.#prefix + key, text)
     if (!text !== !before) this.#place?.changed()
   }
+
+  #remember(key: string, text: string | null, draft: Draft | undefined): void {
+    if (draft) this.#known.set(key, { text, draft })
+    else this.#known.delete(key)
+  }
+}
+
+/** Undefined for a damaged text. */
+function draftIn(text: string | null): Draft | undefined {
+  const found = decode(text)
+  if (!found || !isGroup(found['base']) || !isGroup(found['values']) || !Array.isArray(found['prose'])) return undefined
+  const draft = found as unknown as Draft
+  if ([draft.base, draft.values].every((part) => folded(part) === part)) return draft
+  // Release 0.17.0 has stored each control of a numbered row as a field of its own.
+  const withLists = (part: Values): Values => {
+    const lists = folded({ ...draft.base, ...part })
+    const rest = folded(Object.fromEntries(Object.entries(draft.base).filter(([name]) => !(name in part))))
+    return only(
+      lists,
+      Object.keys(lists).filter((field) => encode(lists[field]) !== encode(rest[field])),
+    )
+  }
+  return mapParts(draft, withLists)
 }

@@ -60,8 +60,9 @@ export function lineOf(state: RecordState, words: BannerWords): Line {
 }
 
 /** Why the record is not there, or the draft not saved. */
-function troubleOf({ status, draft, error }: RecordState, words: BannerWords): string | false {
+function troubleOf({ status, draft, error, conflicts }: RecordState, words: BannerWords): string | false {
   if (status === 'deleted') return [words.deleted, draft && words.kept].filter(Boolean).join(' ')
+  if (conflicts.some(({ reason }) => reason !== 'overlap')) return words.question
   if (draft === 'waiting' || draft === 'login' || draft === 'conflict') return words[draft]
   if (!error) return false
   if (status === 'failed' && draft !== 'refused') return !draft && words.notLoaded(error.message)

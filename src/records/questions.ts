@@ -9,6 +9,8 @@ type Keep = Parameters<RecordActions['answer']>[1]
 interface Question {
   readonly field: string
   readonly title: string
+  /** Why she is asked, unless it is an overlap. */
+  readonly note: string
   readonly values: readonly (readonly [term: string, value: string])[]
   readonly answers: readonly (readonly [label: string, keep: Keep])[]
 }
@@ -18,7 +20,8 @@ fieldset { margin-block: 6px; padding: 0; padding-inline-end: 6px; border: 0 }
 fieldset + fieldset { margin-top: 14px }
 legend { padding: 0; font-weight: 600 }
 dl { display: grid; grid-template-columns: auto 1fr; gap: 6px 10px; align-items: baseline; margin-block: 6px 8px }
-dd { padding: 4px 10px; border-radius: 6px; background: #8882; white-space: pre-wrap; unicode-bidi: plaintext }
+p.value { margin-block: 6px 8px }
+dd, p.value { padding: 4px 10px; border-radius: 6px; background: #8882; white-space: pre-wrap; unicode-bidi: plaintext }
 `
 
 const drawn = /* @__PURE__ */ new WeakMap<HTMLElement, string>()
@@ -40,14 +43,21 @@ export function drawQuestions(
 }
 
 function questionOf(
-  { field, theirs, mine, isOwn, mayKeepBoth }: FieldConflict,
+  { field, reason, theirs, mine, isOwn, mayKeepBoth }: FieldConflict,
   label: string,
   words: BannerWords,
 ): Question {
   const show = (value: unknown): string => words.value(inWords(value), value, field)
+  const heading = { field, title: words.field(label, field), note: reason === 'overlap' ? '' : words[reason] }
+  if (reason === 'rows') {
+    const answers = [
+      [words.keepRows, 'theirs'],
+      [words.removeRows, 'mine'],
+    ] as const
+    return { ...heading, values: [['', show(theirs)]], answers }
+  }
   return {
-    field,
-    title: words.field(label, field),
+    ...heading,
     values: [
       [isOwn ? words.earlier : words.theirs, show(theirs)],
       [words.mine, show(mine)],
@@ -60,10 +70,18 @@ function questionOf(
   }
 }
 
-function draw({ field, title, values, answers }: Question, answer: RecordActions['answer']): HTMLElement {
+function draw({ field, title, note, values, answers }: Question, answer: RecordActions['answer']): HTMLElement {
   const rows = values.flatMap(([term, value]) => [element('dt', '', term), element('dd', '', value)])
   const choices = element('div', 'buttons', ...answers.map(([label, keep]) => button(label, () => answer(field, keep))))
-  const question = element('fieldset', '', element('legend', '', title), element('dl', '', ...rows), choices)
+  const list = values.length > 1 ? element('dl', '', ...rows) : element('p', 'value', values[0]?.[1] ?? '')
+  const question = element(
+    'fieldset',
+    '',
+    element('legend', '', title),
+    ...(note ? [element('p', '', note)] : []),
+    list,
+    choices,
+  )
   question.setAttribute('part', 'question')
   return question
 }
@@ -80,7 +98,8 @@ function labelOf(field: string, page: ParentNode): string {
   const texts = [...(label?.childNodes ?? [])].map((node) => (node.contains(control) ? '' : node.textContent))
   const words = field
     .replace(/([a-z])([A-Z])/g, '$1 $2')
-    .replace(/[_-]+/g, ' ')
+    .replace(/[\][_#*.-]+/g, ' ')
+    .trim()
     .toLowerCase()
   return texts.join('').replace(/^\s+|[\s*:]+$/g, '') || words.charAt(0).toUpperCase() + words.slice(1)
 }

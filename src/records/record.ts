@@ -5,16 +5,21 @@ import { ObservableValue, report } from '../client/observable.js'
 import type { Timer } from '../shared/instant.js'
 import type { Backend, Loaded } from './backend.js'
 import type { Company } from './company.js'
-import { type Draft, isProse, questionsOf, refreshed, stateOf, touchedIn } from './draft.js'
+import { conflictsOf } from './conflicts.js'
+import { type Draft, joinKinds, mapParts, pressed, refreshed, stateOf, touchedIn } from './draft.js'
 import type { Drafts } from './drafts.js'
 import { asError, isPassing, RecordError } from './errors.js'
-import { ShownForm } from './form.js'
+import type { Change } from './form/judge.js'
+import { ShownForm } from './form/shown-form.js'
+import { withoutSecrets, withSecretsOf } from './secrets.js'
 import type { Sender } from './sender.js'
+import { datesIn } from './spelling.js'
 import { pauseAfter, type Surroundings, whenWoken } from './surroundings.js'
 import { Turn } from './turn.js'
 import type { OpenRecord, RecordId, RecordState, SaveOutcome } from './types.js'
 import type { Typing } from './typing.js'
-import { copyOf, encode, isGroup, pick, type Values } from './values.js'
+import { differences, encode, isAlike, isGroup, only, pick, type Values, without } from './values.js'
+import { applied } from './walk.js'
 
 /** What all records of a kind share. */
 export interface Parts {
@@ -46,6 +51,8 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
   #order = 0
   #loadError: Error | undefined
   #formError: Error | undefined
+  /** Set from a refused Save until the browser can parse each control again. */
+  #unparsed: Error | undefined
   #retry: Timer | undefined
   #failures = 0
   #hasDraft = false
@@ -63,7 +70,11 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     this.#parts = parts
     const before = uses.get(form)
     before?.record.close()
-    this.#form = new ShownForm(form, () => this.#take(), this.discard, signal)
+    this.#form = new ShownForm(
+      form,
+      { changed: () => this.#take(), discard: this.discard, outdated: this.#load },
+      signal,
+    )
     uses.set(form, { record: this, blank: before?.blank ?? this.#form.read() })
     if (before) this.#form.clear(before.blank)
     this.#turn = new Turn(
@@ -91,32 +102,38 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     this.#followDraft(false)
   }
 
-  readonly save = async (given?: object): Promise<SaveOutcome> => {
-    const { drafts, sender } = this.#parts
-    if (this.#end.signal.aborted) throw new TypeError('record: expected an open one, but close() was called')
+  /** `event`: React Hook Form's `handleSubmit` passes it with its resolver's values. */
+  readonly save = (async (given?: object, event?: unknown): Promise<SaveOutcome> => {
+    const { drafts, sender, signal } = this.#parts
+    const form = this.#form
+    if (signal.aborted) throw new TypeError('records: expected open ones, but close() was called')
     if (!this.#saved)
       throw (
         this.#loadError ??
         new RecordError(this.#status === 'deleted' ? 'deleted' : 'backend', 'The record has not loaded.')
       )
-    this.#take()
-    if (this.#formError) throw this.#formError
-    if (isGroup(given)) {
-      const values = copyOf(given, 'the argument of save()', true)
-      const draft = this.#draft()
-      // A resolver makes a number of a text, which counts as no change by itself.
-      const touched = draft ? touchedIn(draft).filter((field) => field in values) : []
-      this.#change({ ...this.#form.unlike(values), ...pick(values, touched) })
-    }
-    const draft = this.#draft()
+    const isOpen = !this.#end.signal.aborted
+    if (isOpen) this.#prepare()
+    const fault = this.#formError ?? this.#unparsed
+    if (fault) throw fault
+    const { press } = form
+    const { base, input } = press
+    const making = isGroup(given) ? form.outputOf(press, given, 'preventDefault' in Object(event)) : input
+    const output = making instanceof Promise ? await making : making
+
+    const stored = this.#draft()
+    // Another form may have gone on with the draft since this one has closed.
+    const hers = (stored ? touchedIn(stored) : []).filter((field) => isOpen || !isAlike(base[field], input[field]))
+    const fields = [...new Set([...hers, ...differences(input, output)])]
+    const draft = fields.length > 0 && pressed(stored ?? this.#newDraft(this.#saved.values), fields, input, output)
     if (!draft && this.#status === 'deleted') throw new RecordError('deleted', 'This record was deleted.')
     this.#ending = draft ? undefined : 'saved'
-    if (draft) drafts.set(this.#key, { ...draft, due: pick(draft.values, touchedIn(draft)), fault: undefined })
+    if (draft) drafts.set(this.#key, draft)
     else this.#turn.release()
     const outcome = draft ? await sender.send(this.#key) : 'saved'
     // A discard can come during that wait.
     return (this.#ending as string) === 'discarded' ? 'discarded' : outcome
-  }
+  }) as OpenRecord['save']
 
   readonly discard = (): void => {
     if (this.#end.signal.aborted) return
@@ -124,7 +141,9 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     this.#ending = 'discarded'
     this.#parts.drafts.set(this.#key, undefined)
     if (this.#formError && this.#saved) this.#form.clear(this.#saved.values)
+    this.#form.settle(true)
     this.#formError = undefined
+    this.#unparsed &&= this.#form.markUnparsed()
     this.#turn.release()
   }
 
@@ -145,6 +164,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
 
   readonly close = (): void => {
     if (this.#end.signal.aborted) return
+    if (this.#form.hasNews) this.#take()
     this.#retry?.cancel()
     this.#end.abort()
     this.end()
@@ -154,31 +174,65 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
   #draft(): Draft | undefined {
     const draft = this.#parts.drafts.get(this.#key)
     if (draft) this.#saved ??= { values: draft.base, version: null }
-    return draft && this.#saved && refreshed(draft, this.#saved.values)
+    const saved = this.#saved?.values
+    return draft && saved && refreshed(this.#status === 'ready' ? withSecretsOf(saved, draft) : draft, saved)
   }
 
-  /** Puts her newest changes into the draft. */
-  #take(): void {
-    let changes: Values = {}
-    const before = this.#formError
+  #newDraft(base: Values): Draft {
+    return { id: this.#id, base, values: base, ...this.#form.kinds }
+  }
+
+  /** Puts her newest change into the draft. */
+  #take(isSave = false): void {
+    let change: Change | undefined
+    const before = this.#formError ?? this.#unparsed
     try {
-      changes = this.#form.takeChanges()
+      change = this.#form.takeChange(isSave)
       this.#formError = undefined
     } catch (error) {
       this.#formError = asError(error)
     }
-    this.#change(changes)
-    if (before !== this.#formError) this.#show()
+    if (isSave || this.#unparsed) this.#unparsed = this.#form.markUnparsed()
+    if (change) this.#change(change)
+    else this.#hideSecrets()
+    if (before?.message !== (this.#formError ?? this.#unparsed)?.message) this.#show()
   }
 
-  #change(changes: Values): void {
-    const base = this.#saved?.values
-    if (!base || Object.keys(changes).length === 0) return
-    const draft = this.#draft() ?? { id: this.#id, base, values: base, prose: [] }
-    const prose = [...new Set([...draft.prose, ...this.#form.prose])]
+  #change({ from, to }: Change): void {
+    const saved = this.#saved?.values
+    if (!saved) return
+    const draft = this.#draft() ?? this.#newDraft(saved)
+    const fields = differences(from, to)
+    // Her other tab may have changed such a field just now.
+    const isShown = isAlike(only(draft.values, fields), only(from, fields))
+    const values = isShown ? { ...draft.values, ...only(to, fields) } : applied(draft.values, from, to)
+    const beside = Object.keys(datesIn(only(to, fields))).length > 0 ? datesIn(draft.base) : draft.beside
     this.#ending = undefined
-    this.#parts.drafts.set(this.#key, { ...draft, values: { ...draft.values, ...changes }, prose })
+    this.#parts.drafts.set(this.#key, { ...draft, ...joinKinds(draft, this.#form.kinds), values, beside })
     if (this.#hasDraft) this.#turn.want()
+  }
+
+  /** A control that has come since her last change can show that a stored value is a secret. */
+  #hideSecrets(): void {
+    const draft = this.#draft()
+    const kinds = draft && joinKinds(draft, this.#form.kinds)
+    if (kinds && kinds.secrets?.length !== (draft.secrets ?? []).length)
+      this.#parts.drafts.set(this.#key, { ...draft, ...kinds })
+  }
+
+  /** Before a save: takes her last change, drops the fields that record and form have lost, and asks about missing rows. */
+  #prepare(): void {
+    this.#take(true)
+    const [saved = {}, rest] = [this.#saved?.values, this.#form.takeWithoutMissing()]
+    const draft = this.#draft() ?? this.#newDraft(saved)
+    const dropped = Object.keys(draft.base).filter((field) => !(field in saved) && this.#form.lacks(field))
+    const short = rest ? differences(draft.values, rest) : []
+    if (dropped.length + short.length === 0) return
+    this.#parts.drafts.set(this.#key, {
+      ...mapParts(draft, (part) => without(part, dropped)),
+      withRows: { ...draft.withRows, ...only(draft.values, short) },
+      withoutRows: { ...draft.withoutRows, ...only(rest ?? {}, short) },
+    })
   }
 
   #followDraft(isOfOtherTab: boolean): void {
@@ -186,6 +240,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     this.#hasDraft = Boolean(this.#draft())
     if (this.#hasDraft && !hadDraft && !isOfOtherTab) this.#turn.want()
     if (hadDraft && !this.#hasDraft) {
+      this.#form.settle(false)
       this.#turn.release()
       // That tab may have saved.
       if (isOfOtherTab) this.#load()
@@ -242,6 +297,8 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     if (order < this.#order)
       return void (record?.version !== this.#saved?.version && this.#status === 'ready' && this.#load())
     this.#take()
+    const undoing = record && this.#form.hear(record.values)
+    if (undoing) this.#change(undoing)
     this.#order = order
     this.#failures = 0
     this.#loadError = undefined
@@ -252,32 +309,31 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
 
   #show(): void {
     if (this.#end.signal.aborted) return
-    const draft = this.#draft()
+    const valuesOf = (one: Draft | undefined): Values =>
+      one?.values ?? { ...this.#saved?.values, ...this.#typing?.of(this.#turn.holder) }
+    let draft = this.#draft()
+    if (this.#form.isBehind(valuesOf(draft))) {
+      this.#take()
+      draft = this.#draft()
+    }
     const saved = this.#saved?.values
     const state = this.#stateOf(draft)
     if (state.editor && this.#ending === 'saved') this.#ending = undefined
     try {
-      if (saved)
-        this.#form.show(draft?.values ?? { ...saved, ...this.#typing?.of(this.#turn.holder) }, draft?.base ?? saved)
+      if (saved) this.#form.show(valuesOf(draft), draft?.base ?? saved)
       this.#form.setReadOnly(!state.mayEdit)
     } catch (error) {
       // The app's form has thrown, which is no failure of the backend or the room.
       report(error)
     }
-    this.#typing?.share(state.hasLock ? pick(draft?.values ?? {}, draft ? touchedIn(draft) : []) : undefined)
+    const changes = (): Values => (draft ? withoutSecrets(pick(draft.values, touchedIn(draft)), draft.secrets) : {})
+    this.#typing?.share(state.hasLock ? changes() : undefined)
     if (state.error !== this.current.error || encode(state) !== encode(this.current)) this.set(state)
   }
 
   #stateOf(draft: Draft | undefined): RecordState {
     const { company, drafts, sender, mayTakeOver } = this.#parts
     const { editor, hasLock, asker, isAsking, notice } = this.#turn
-    const conflicts = Object.entries(draft ? questionsOf(draft) : {}).map(([field, theirs]) => ({
-      field,
-      theirs,
-      mine: draft?.values[field],
-      isOwn: field in (draft?.earlier ?? {}),
-      mayKeepBoth: isProse(theirs, draft?.values[field], field, draft?.prose ?? []),
-    }))
     return {
       status: this.#status,
       mayEdit: !editor && Boolean(draft || (this.#saved && this.#status !== 'deleted')),
@@ -291,8 +347,9 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
       isAsking,
       mayTakeOver: Boolean(editor && (mayTakeOver || editor.isSelf)),
       notice: editor ? notice : !draft && this.#ending === 'saved' ? 'saved' : null,
-      conflicts,
-      error: this.#formError ?? (draft && sender.errorOf(this.#key, draft)) ?? this.#loadError ?? null,
+      conflicts: draft ? conflictsOf(draft) : [],
+      error:
+        this.#formError ?? this.#unparsed ?? (draft && sender.errorOf(this.#key, draft)) ?? this.#loadError ?? null,
     }
   }
 }

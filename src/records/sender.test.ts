@@ -140,7 +140,7 @@ it('applies a save whose answer is lost once, and asks nothing, after a backend 
   const { ann, database, loseAnswer, sent } = await alone({ ...acme, rows: [] })
   database.normalise = (values) => ({ ...values, name: 'acme ltd', rows: [{ id: 7, n: 1 }] })
   loseAnswer(() => database.job({ notes: `${database.values['notes']}\nHis.`, phone: '333' }))
-  ann.type({ credit: 99, name: ' Acme Ltd', rows: [{ n: '1' }], notes: `${acme.notes}\nHers.` })
+  ann.type({ name: ' Acme Ltd', rows: [{ n: '1' }], notes: `${acme.notes}\nHers.` })
   expect(await ann.save()).toBe('waiting')
   await sent()
   expect(ann.record.current).toMatchObject({ draft: null, notice: 'saved' })
@@ -156,11 +156,14 @@ it.each(['2223', '111'])('saves what she has made of a field after its lost answ
   expect([await ann.save(), database.values['phone']]).toEqual(['saved', phone])
 })
 
-it('asks nothing if the browser has repeated her request, which got a 409 from itself', async () => {
+it.each([
+  [{ phone: '222' }, 'saved'],
+  [{ credit: 99 }, 'conflict'],
+])('writes %o once if the browser has repeated her request, which got a 409 from itself', async (changes, outcome) => {
   const { ann, database } = await alone()
   database.after = () => Promise.reject(httpError(409))
-  ann.type({ credit: 99 })
-  expect([await ann.save(), database.writes.length]).toEqual(['saved', 1])
+  ann.type(changes)
+  expect([await ann.save(), database.writes.length]).toEqual([outcome, 1])
 })
 
 it('does not let a late request overwrite her next save', async () => {
@@ -326,7 +329,7 @@ it('names the field of a malformed answer, and of a value that no draft can hold
   await expect(save()).rejects.toMatchObject({ field: 'values.fax' })
   record.discard()
   expect([form.values, record.current.error]).toEqual([acme, null])
-  type({ credit: 99 })
+  type({ phone: '222' })
   await expect(save()).rejects.toThrow('the answer of save(1): values has to be')
   expect(record.current.draft).toBe('refused')
   expect([await save(), database.writes.length]).toEqual(['saved', 1])

@@ -3,13 +3,15 @@ import { chunk } from '../bridge/chunk.js'
 import type { Timer } from '../shared/instant.js'
 import type { Side } from '../shared/three-text.js'
 import type { Backend, Loaded } from './backend.js'
-import { type Attempt, type Draft, landed, questionsOf, stateOf, touchedIn } from './draft.js'
+import { type Attempt, type Draft, landed, questionsOf, stateOf } from './draft.js'
 import type { Drafts } from './drafts.js'
 import { asError, isPassing, RecordError, statusOf } from './errors.js'
 import { Listeners } from './listeners.js'
+import { storedOf, withSecretsOf } from './secrets.js'
+import { datesIn } from './spelling.js'
 import { pauseAfter, type Surroundings, whenWoken } from './surroundings.js'
 import type { RecordVersion } from './types.js'
-import { encode, isAlike, pick } from './values.js'
+import { differences, encode, isAlike, only, pick } from './values.js'
 
 /** The most rounds of loading and saving in a row. A record that changes faster than that is tried again later. */
 const roundsMax = 8
@@ -114,6 +116,11 @@ export class Sender {
       try {
         await this.#round(key, draft, stale)
       } catch (error) {
+        // A backend refuses a column that it has dropped, or stumbles over it.
+        if (stale.hasDropped && !stale.skipsDropped && (!isPassing(error) || statusOf(error) === 500)) {
+          stale = { skipsDropped: true }
+          continue
+        }
         if (isPassing(error)) return this.#fail(key, statusOf(error) === 401 ? 'login' : 'waiting', error)
         // She may have mended the value and pressed Save again.
         const due = this.#drafts.get(key)?.due
@@ -130,47 +137,62 @@ export class Sender {
     const drafts = this.#drafts
     const record = await this.#backend.load(id)
     if (!record) throw new RecordError('deleted', 'This record was deleted.')
-    const isChanged = (one: Draft | undefined): boolean =>
-      Boolean(one && touchedIn(one).some((field) => !isAlike(one.base[field], record.values[field])))
-    const merge = isChanged(drafts.get(key)) ? await loadMerge().catch(throwAsFetch) : undefined
-    const before = drafts.get(key)
-    if (!before?.due) return
-    const rest = merge?.withoutApplied(before, record.values, stale.attempt)
+    const merge = needsMerge(drafts.get(key), record) ? await loadMerge().catch(throwAsFetch) : undefined
+    const stored = drafts.get(key)
+    if (!stored?.due) return
+    const before = withSecretsOf(record.values, stored)
+    const rest = merge?.withoutApplied(before, record)
     if (rest) {
-      this.saved.tell(key, record.version)
+      if (stateOf(rest) !== 'conflict') this.saved.tell(key, record.version)
       return drafts.set(key, rest)
     }
     // A request can still arrive while the record has its version.
-    const isOpen = (one: Attempt): boolean => one.version === record.version && encode(one) !== encode(stale.attempt)
-    const now = { ...before, due: before.due, sent: before.sent?.filter(isOpen) }
+    const isOpen = (one: Attempt): boolean => one.version === record.version && !one.isRefused
+    const now = { ...before, due: before.due ?? {}, sent: before.sent?.filter(isOpen) }
     // The status 409 also stands for refusals, as of a name that is taken.
     if (encode(stale.record) === encode(record)) {
       drafts.set(key, now)
       throw stale.error
     }
-    const { values, overlaps } = merge?.mergeDue(now, record.values) ?? { values: now.due, overlaps: [] }
-    if (overlaps.length > 0) return drafts.set(key, { ...now, asked: pick(record.values, overlaps), fault: undefined })
+    const merged = merge?.mergeDue(now, record.values, Boolean(stale.skipsDropped))
+    const { values = now.due, doubts = {}, hasDropped } = merged ?? {}
+    if (Object.keys(doubts).length > 0) {
+      const asked = pick(record.values, Object.keys(doubts))
+      return drafts.set(key, { ...now, asked, doubts, beside: datesIn(record.values), fault: undefined })
+    }
 
     const fields = Object.keys(values)
-    const attempt: Attempt = { version: record.version, over: pick(record.values, fields), mine: now.due, values }
-    const isIt = (one: Attempt): boolean => encode(one) === encode(attempt)
+    const over = pick(record.values, fields)
+    const attempt: Attempt = { version: record.version, over, mine: now.due, typed: now.typed, values }
+    // Another tab may store the draft meanwhile, and lacks this page's secrets.
+    const textOf = (one: Attempt): string => encode(storedOf({ ...now, sent: [one] }).sent)
+    const text = textOf(attempt)
+    const isIt = (one: Attempt): boolean => textOf(one) === text
     const isRepeated = now.sent?.some(isIt)
     if (!isRepeated) drafts.set(key, { ...now, sent: [...(now.sent ?? []), attempt] })
     let answer = record
     try {
       // With an earlier request under way, even a save of equal values matters: it uses up that version.
-      if (now.sent?.length || !isAlike(attempt.over, values))
-        answer = await this.#backend.save(id, { ...record.values, ...values }, record.version)
+      const changed = differences(over, values)
+      if (now.sent?.length || changed.length > 0)
+        answer = await this.#backend.save(id, { ...record.values, ...only(values, changed) }, record.version)
     } catch (error) {
       const status = statusOf(error) ?? 500
-      if (status === 409 || status === 412)
-        return void Object.assign(stale, { record, error, attempt: isRepeated ? undefined : attempt })
+      if (status === 409 || status === 412) {
+        // An equal request before this one may have passed without an answer.
+        const mark = (one: Attempt): Attempt => (isIt(one) && !isRepeated ? { ...one, isRefused: true } : one)
+        drafts.update(key, (one) => ({ ...one, sent: one.sent?.map(mark) }))
+        return void Object.assign(stale, { record, error })
+      }
+      stale.hasDropped = hasDropped
       if (status < 500 && !isRepeated)
         drafts.update(key, (one) => ({ ...one, sent: one.sent?.filter((sent) => !isIt(sent)) }))
       throw error
     }
     this.saved.tell(key, answer.version)
-    drafts.update(key, (one) => (one.sent?.some(isIt) ? landed(one, attempt, fields, answer.values) : one))
+    drafts.update(key, (one) =>
+      one.sent?.some(isIt) ? landed(withSecretsOf(record.values, one), attempt, fields, answer.values) : one,
+    )
   }
 
   #fail(key: string, state: 'waiting' | 'login' | 'refused', thrown: unknown): 'waiting' {
@@ -184,12 +206,23 @@ export class Sender {
   }
 }
 
-/** The record whose version the backend has just refused, and that refusal. */
+/** What the last round has shown. */
 interface Stale {
+  /** The record whose version the backend has just refused, and that refusal. */
   record?: Loaded
   error?: unknown
-  /** The refused request, unless an equal one before it had no answer. */
-  attempt?: Attempt | undefined
+  /** The failed request had a member that the record no longer has, so the next one leaves it out. */
+  hasDropped?: boolean | undefined
+  skipsDropped?: boolean
+}
+
+/** False if the record is as she has seen it, in all that concerns her changes. */
+function needsMerge(draft: Draft | undefined, { values }: Loaded): boolean {
+  if (!draft) return false
+  const { base, due = {}, beside = datesIn(base), sent = [] } = withSecretsOf(values, draft)
+  const seen = { ...(Object.keys(datesIn(due)).length > 0 && beside), ...only(base, Object.keys(due)) }
+  const isOther = (field: string): boolean => field in seen !== field in values || !isAlike(seen[field], values[field])
+  return sent.length > 0 || Object.keys({ ...seen, ...due }).some(isOther)
 }
 
 function isDue(draft: Draft | undefined): boolean {

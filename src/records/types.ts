@@ -38,19 +38,22 @@ export interface RecordsOptions<V, I = RecordId, N = RecordVersion> {
 
 /** Any form, by its values. */
 export interface FormAdapter<V> {
-  /** The present values. A field that is absent counts as unchanged. */
+  /** The present values. A field that is absent counts as unchanged, and a key that leaves an object as deleted. */
   get(): Partial<V>
   /** Shows these values. They are a copy, which the form may change. */
   set(values: V): void
-  /** Calls the listener after each change, and returns a function that ends this. */
+  /** Calls the listener after each change, also one that the app makes, and returns a function that ends this. */
   subscribe(listener: () => void): () => void
 }
 
 /** What a record uses of the result of `useForm`, from React Hook Form 7.55 on. */
 export interface HookForm {
   getValues(): object
+  setValue(name: never, value: never): void
   reset(values: never, options?: never): void
-  subscribe(options: { formState: { values: true }; callback(): void }): () => void
+  resetDefaultValues?(values: never, options?: never): void
+  handleSubmit(onValid: (values: unknown) => undefined): () => Promise<unknown>
+  subscribe(options: { formState: { values?: true; isSubmitting?: true }; callback(event: object): void }): () => void
 }
 
 export interface Colleague {
@@ -82,8 +85,17 @@ export type DraftState = 'unsaved' | 'saving' | 'waiting' | 'login' | 'conflict'
 /** A field that has two values, between which the person has to choose. */
 export interface FieldConflict {
   readonly field: string
-
-  /** The backend's value, or that of her stored draft if `isOwn`. */
+  /**
+   * - `overlap`: both have changed the same thing.
+   * - `dates`: her date and one that was changed elsewhere would be in another order, as an end before its start.
+   * - `unanswered`: her save has got no answer, and the record does not show whether it has arrived.
+   * - `rows`: rows have left a plain form. `theirs` has those rows, and the answer `mine` removes them.
+   */
+  readonly reason: 'overlap' | 'dates' | 'unanswered' | 'rows'
+  /**
+   * The backend's value, or that of her stored draft if `isOwn`. Of a list that merges by row, this and `mine` have only
+   * the rows that overlap. Secrets are left out.
+   */
   readonly theirs: unknown
   readonly mine: unknown
   /** True if she typed into the field before the page knew who she is, and so before it could show her stored draft. */
@@ -100,7 +112,10 @@ export interface RecordState {
   readonly mayEdit: boolean
   /** Null without unsaved changes. */
   readonly draft: DraftState | null
-  /** False while a draft is only in memory: the person is not known yet, or the browser's storage is full or blocked. */
+  /**
+   * False while a draft or its save is only in memory: the person is not known yet, the browser's storage is full or
+   * blocked, or the save changes a secret.
+   */
   readonly isStored: boolean
   readonly hasLock: boolean
   /** False once the room has been out of reach for 3 s. The person then edits without the lock. */
@@ -127,12 +142,19 @@ export type SaveOutcome = 'saved' | 'waiting' | 'conflict' | 'discarded'
 /** Each of these is bound to its record, so it can be passed on as a handler. */
 export interface RecordActions {
   /**
-   * Loads the record, merges the person's changes into it, and saves it. A plain object as the argument counts as changes
-   * of the form, so `form.handleSubmit(record.save)` sends what a resolver has made of the values.
+   * Loads the record, merges the person's changes into it, and saves it. A plain object as the argument goes to the
+   * backend, and never into the form. What it leaves out is unchanged, and `save({ ...values, status })` sets `status`.
+   * `form.handleSubmit(record.save)` sends what a resolver has made of the fields that she has changed.
+   *
+   * After `close()` it saves what the form had then, as for an app that offers Undo first.
    *
    * Rejects with the backend's error if that refuses the save, and with `RecordError`. The draft then stays.
    */
-  readonly save: (values?: object) => Promise<SaveOutcome>
+  readonly save: {
+    /** As the `action` of a form in React. */
+    (data: FormData): Promise<SaveOutcome> & Promise<void>
+    (values?: object): Promise<SaveOutcome>
+  }
   /** Deletes the draft, shows the saved record, and releases the lock. A request that the backend already has goes on. */
   readonly discard: () => void
   /** Asks the editor for the lock, which passes after 30 s without an answer. */

@@ -9,6 +9,10 @@ export type Values = Readonly<Record<string, unknown>>
 const depthMax = 32
 const dateTag = 'comity:date'
 
+interface Absence {
+  readonly absent: null | undefined
+}
+
 /** True for a plain object, also of another window. */
 export function isGroup(value: unknown): value is Values {
   return typeOf(value) === 'object' && !Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype)
@@ -16,16 +20,21 @@ export function isGroup(value: unknown): value is Values {
 
 /**
  * A deep copy. Throws `RecordError` for a value that a draft could not give back. With `isOfForm`, a widget's object
- * becomes what `JSON.stringify` would send.
+ * becomes what `JSON.stringify` would send. With `absent: undefined`, an undefined member stays undefined.
  */
-export function copyOf(values: Values, source: string, isOfForm = false): Values {
+export function copyOf(
+  values: Values,
+  source: string,
+  isOfForm = false,
+  { absent }: Absence = { absent: null },
+): Values {
   function copy(value: unknown, path: readonly string[]): unknown {
-    if (value === undefined || value === null) return null
+    if (value === undefined || value === null) return value === null ? null : absent
     if (typeof value === 'string' || typeof value === 'boolean') return value
     if (typeof value === 'number') return Number.isFinite(value) ? value : null
     if (value instanceof Date) return Number.isNaN(+value) ? null : new Date(value)
     if (path.length > depthMax) throw malformed(source, path.slice(0, 2).join('.'), 'less deeply nested', 'a cycle')
-    if (Array.isArray(value)) return Array.from(value, (one, at) => copy(one, [...path, `${at}`]))
+    if (Array.isArray(value)) return Array.from(value, (one, at) => copy(one ?? null, [...path, `${at}`]))
     if (isGroup(value)) return mapFields(value, (one, name) => copy(one, [...path, name]))
     const { toJSON, length, constructor: kind } = Object(value)
     if (isOfForm && typeof toJSON === 'function') return copy(toJSON.call(value), path)
@@ -45,6 +54,15 @@ export function mapFields<T, R>(
 
 export function pick(values: Values, fields: readonly string[]): Values {
   return Object.fromEntries(fields.map((field) => [field, values[field] ?? null]))
+}
+
+/** As `pick`, but an absent field stays absent. */
+export function only(values: Values, fields: readonly string[]): Values {
+  return Object.fromEntries(fields.flatMap((field) => (Object.hasOwn(values, field) ? [[field, values[field]]] : [])))
+}
+
+export function without<T>(values: Readonly<Record<string, T>>, fields: readonly string[]): Record<string, T> {
+  return Object.fromEntries(Object.entries(values).filter(([field]) => !fields.includes(field)))
 }
 
 /** Equal, apart from what a form does to an unchanged value: it shows null as '', and 7 as '7'. */

@@ -26,6 +26,11 @@ export interface BannerWords {
   login: string
   refused(why: string): string
   conflict: string
+  /** Replaces `conflict` if a question has another reason than an overlap. The next three name those reasons. */
+  question: string
+  dates: string
+  unanswered: string
+  rows: string
   saved: string
   /** The heading of a question, from the label and the name of its field. */
   field(label: string, name: string): string
@@ -46,6 +51,8 @@ export interface BannerWords {
   keepEarlier: string
   keepMine: string
   keepBoth: string
+  keepRows: string
+  removeRows: string
 }
 
 const english: BannerWords = {
@@ -70,6 +77,10 @@ const english: BannerWords = {
   login: 'Not saved yet. Your changes will be sent when you have logged in again.',
   refused: (why) => `Not saved: ${why}`,
   conflict: 'Not saved yet. These fields were also changed elsewhere.',
+  question: 'Not saved yet. Please answer first.',
+  dates: 'Another date was changed elsewhere. With yours, the two would change their order.',
+  unanswered: 'Your last save got no answer, and may or may not have arrived. “Theirs” is what is saved now.',
+  rows: 'These rows are no longer in the form:',
   saved: 'Saved.',
   field: (label) => label,
   value: (text) => text,
@@ -88,6 +99,8 @@ const english: BannerWords = {
   keepEarlier: 'Keep the earlier one',
   keepMine: 'Keep mine',
   keepBoth: 'Keep both',
+  keepRows: 'Keep them',
+  removeRows: 'Remove them',
 }
 
 function timeOf(time: Date): string {

@@ -1,5 +1,6 @@
 /** Merges two texts that were made of one, by sentences and lines (N13). */
 import { diffArrays } from './diff.js'
+import { withLineEndsOf } from './line-ends.js'
 
 /** What stands where both have changed the same place. */
 export type Side = 'current' | 'unsaved' | 'both'
@@ -36,12 +37,12 @@ export function mergeText(base: string, current: string, unsaved: string, side: 
     const around = [blocks[i - 1]?.[0].at(-1), blocks[i + 1]?.[0][0]]
     return joined(first.join(''), second.join(''), hasLines && !around.some((gap) => gap?.startsWith(' ')) ? '\n' : ' ')
   })
-  return { value: texts.join(''), overlaps: blocks.filter(([, second]) => second).length }
+  return { value: withLineEndsOf(current, texts.join('')), overlaps: blocks.filter(([, second]) => second).length }
 }
 
 /** Sentences, and the gaps between them. A gap is a part of its own, so a new sentence leaves the one before it as it is. */
-function partsOf(text: string): string[] {
-  return text.match(/\n| +|[^\n]+?(?:[.!?](?= +\D)|[。！？]|(?=\n)|$)/g) ?? []
+export function partsOf(text: string): string[] {
+  return text.replaceAll('\r\n', '\n').match(/\n| +|[^\n]+?(?:[.!?](?= +\D)|[。！？]|(?=\n)|$)/g) ?? []
 }
 
 /** Changes that only a gap parts are one hunk, since a gap matches any other. */

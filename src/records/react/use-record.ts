@@ -31,7 +31,7 @@ const opening: RecordState = {
 }
 
 const notOpen: RecordActions = {
-  save: () => Promise.reject(new RecordError('backend', 'The record has not loaded.')),
+  save: () => Promise.reject<never>(new RecordError('backend', 'The record has not loaded.')),
   discard() {},
   ask() {},
   withdraw() {},
@@ -71,19 +71,30 @@ export function useRecord<V, I>(records: Records<V, I>, id: I, form: object): Re
   const isAdapter = [get, set, subscribe].every((one) => typeof one === 'function')
   // `useFormContext` gives a new object in each render, with the same `control`.
   const stable = useMemo(() => (isAdapter ? adapter : form), [isAdapter ? adapter : (control ?? form)])
-  const key = useMemo(() => ({ records, id, form: stable }), [records, id, stable])
+  // An app resets a `<form>` by giving it another key, and its ref then has another element.
+  const [renewals, setRenewals] = useState(0)
+  const opened = useRef<unknown>(undefined)
+  const key = useMemo(() => ({ records, id, form: stable, renewals }), [records, id, stable, renewals])
   const [shown, setShown] = useState<{ key: unknown; record: OpenRecord; state: RecordState }>()
 
   useEffect(() => {
-    const isRef = Object.hasOwn(Object(key.form), 'current') && !(key.form instanceof Element)
-    const record = key.records.open(key.id, (isRef ? (key.form as FormRef).current : key.form) as HTMLFormElement)
+    opened.current = formIn(key.form)
+    const record = key.records.open(key.id, opened.current as HTMLFormElement)
     record.subscribe((state) => setShown({ key, record, state }))
     return record.close
   }, [key])
+  useEffect(() => {
+    const now = formIn(key.form)
+    if (now && now !== opened.current) setRenewals(renewals + 1)
+  })
 
   const { record = notOpen, state = opening } = shown?.key === key ? shown : {}
   return useMemo(() => {
     const { save, discard, ask, withdraw, takeOver, handOver, decline, answer } = record
     return { ...state, save, discard, ask, withdraw, takeOver, handOver, decline, answer }
   }, [record, state])
+}
+
+function formIn(given: object): object | null {
+  return Object.hasOwn(Object(given), 'current') && !(given instanceof Element) ? (given as FormRef).current : given
 }
