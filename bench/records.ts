@@ -9,6 +9,7 @@ import { fairWeather } from '../src/simulation/doubles/network.js'
 import { Office } from '../test/browser/customers.js'
 import { builtModule, chunksOf, loaded, weigh } from '../test/package/app-chunks.js'
 import { ManyBrowsers } from '../test/scenario/many-browsers.js'
+import { measureLetter } from './record-letter.js'
 import type { Part, Row, Table } from './result.js'
 import { median } from './samples.js'
 
@@ -22,8 +23,8 @@ const warmUp = 5_000
 export async function benchRecords(rounds: number): Promise<Part> {
   return {
     id: 'records',
-    title: `comity/records: its size, the form of examples/customers, and a lock among ${crowd} simulated pages`,
-    tables: [await measureSize(), await measureCrowd()],
+    title: `comity/records: its size, a letter, the form of examples/customers, and a lock among ${crowd} simulated pages`,
+    tables: [await measureSize(), await measureCrowd(), await measureLetter(rounds)],
     rows: await measureForm(rounds),
     notes: [],
     problems: [],

@@ -6,6 +6,7 @@ import { LimitExceededError, type Room } from '../index.js'
 import { planWitnessedTrip } from '../mailbox/test-trip.js'
 import { labelOf } from '../shared/key-labels.js'
 import { type BindOptions, bind } from './index.js'
+import { planForms } from './test-people.js'
 
 /** Binds a new form with this content to the prefix `f/`. */
 async function show(room: Room, html = '<input name="note" value="None">', options?: BindOptions) {
@@ -348,4 +349,19 @@ it.each(['before', 'during'])('keeps the validity message that the app sets %s a
   await until(() => !note.validationMessage.startsWith('Not saved'))
   await null
   expect(note.validationMessage).toBe('Name a site')
+})
+
+it('stores all digits of a number, and no secret', async () => {
+  const { sitDown, ann, network } = await planForms({})
+  const secrets =
+    '<input name="pin" type="password"><input name="cardNumber"><input name="cvc"><input name="own" data-comity-ignore>'
+  const numbers = { code: '01067', long: '1234567890123456789', price: '2.50', zero: '05' }
+  const inputs = Object.keys(numbers).map(
+    (name) => `<input name="${name}" type="number" value="${name === 'zero' ? 0 : ''}">`,
+  )
+  const ben = await sitDown('ben', `<input name="notes">${secrets}${inputs.join('')}`)
+  for (const name of ['pin', 'cardNumber', 'cvc', 'own']) ben.type(name, () => '4111')
+  for (const [name, text] of Object.entries(numbers)) ben.type(name, () => text)
+  await network.advance(2_000)
+  expect(await ann.store()).toEqual({ 'f/code': '01067', 'f/long': numbers.long, 'f/price': 2.5, 'f/zero': 5 })
 })

@@ -290,3 +290,15 @@ for (const company of ['leads', 'follows', 'is alone'])
         expect(await settled({ ...story, ann }, bob, 'notes')).toBe(`ONE\ntwo\nthree\nfour${text}`)
       },
     )
+
+it.each([
+  ['both keep those line ends', 'Uno\r\nTwo\r\nThree'],
+  ['one of them leaves only LF', 'Uno\nTwo\nThree'],
+])('[N13] merges two lines of a text with CRLF, if %s', async (_, text) => {
+  const story = await part(
+    (ann) => (text.includes('\r') ? ann.type('notes', replace('One', 'Uno')) : ann.set('f/notes', text)),
+    (bob) => bob.type('notes', replace('Three', 'Drei')),
+    { notes: 'One\r\nTwo\r\nThree' },
+  )
+  expect(await settled(story, story.bob, 'notes')).toBe(text.replace('Three', 'Drei'))
+})

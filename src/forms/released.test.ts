@@ -5,8 +5,8 @@ import { resumeTrip } from '../../test/released/stored-histories.js'
 import { formHtml } from '../../test/released/stored-mailbox.js'
 import { bind } from './index.js'
 
-it('each kind of control shows what 0.16.0 has stored for it', async () => {
-  const { enter, network } = await resumeTrip('form', {}, '0.16.0')
+it.each(['0.16.0', '0.17.0'])('each kind of control shows what %s has stored for it', async (release) => {
+  const { enter, network } = await resumeTrip('form', {}, release)
   const { room, store } = await enter('ben')
   const form = document.body.appendChild(document.createElement('form'))
   form.innerHTML = formHtml

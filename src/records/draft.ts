@@ -1,8 +1,9 @@
 /** A person's unsaved changes of one record, and how the backend's answers change them. All functions are pure. */
-import { type Path, shapeOf } from './paths.js'
+import { isIndex, type Path, shapeOf } from './paths.js'
+import { idOf } from './rows.js'
 import type { DraftState, FieldConflict, RecordId, RecordVersion } from './types.js'
-import { differences, isAlike, mapFields, only, pick, type Values } from './values.js'
-import { applied } from './walk.js'
+import { differences, isAlike, mapFields, only, pick, type Values, without } from './values.js'
+import { applied, type Rules, walk } from './walk.js'
 
 /** What a page without the form has to know of its controls. Each list has shapes, such as `contacts.*.phone`. */
 export interface Kinds {
@@ -63,9 +64,13 @@ export interface Attempt {
 }
 
 /** The fields that do not simply follow the backend. A draft without any is over. */
-export function touchedIn({ base, values, due, sent = [], asked, earlier, withRows }: Draft): string[] {
-  const held = Object.assign({}, due, asked, earlier, withRows, ...sent.map(({ mine }) => mine))
-  return [...new Set([...differences(base, values), ...Object.keys(held)])]
+export function touchedIn(draft: Draft): string[] {
+  return [...new Set([...differences(draft.base, draft.values), ...heldIn(draft)])]
+}
+
+/** The fields of a save or a question. Those parts of the draft count as changes of its base, which therefore stays. */
+function heldIn({ due, sent = [], asked, earlier, withRows }: Draft): string[] {
+  return Object.keys(Object.assign({}, due, asked, earlier, withRows, ...sent.map(({ mine }) => mine)))
 }
 
 export function questionsOf({ asked, earlier, withRows }: Draft): Values {
@@ -107,16 +112,23 @@ export function mapParts(draft: Draft, map: (values: Values) => Values): Draft {
   }
 }
 
-/** The draft with the backend's values in all fields that she has not touched. */
+/** The draft with the backend's values in all fields that she has not touched, and with its new rows in the others. */
 export function refreshed(draft: Draft, saved: Values): Draft {
-  const touched = touchedIn(draft)
-  const rest = Object.fromEntries(Object.entries(saved).filter(([field]) => !touched.includes(field)))
+  const [touched, held] = [touchedIn(draft), heldIn(draft)]
+  const [base, values] = [{ ...draft.base }, { ...draft.values }]
+  const addRow: Rules['leaf'] = (three, path) =>
+    three.base === undefined && isIndex(path.at(-1)) && idOf(three.unsaved) ? three.unsaved : three.current
+  for (const field of touched.filter((one) => one in base && !held.includes(one))) {
+    const old = base[field]
+    base[field] = walk({ base: old, current: old, unsaved: saved[field] }, { leaf: addRow })
+    if (base[field] !== old) values[field] = applied(values[field], old, base[field])
+  }
   const fresh = (part: Values): Values => {
-    const all = { ...rest, ...only(part, touched) }
+    const all = { ...without(saved, touched), ...only(part, touched) }
     // In the record's order.
     return { ...only(all, Object.keys(saved)), ...all }
   }
-  return { ...draft, base: fresh(draft.base), values: fresh(draft.values) }
+  return { ...draft, base: fresh(base), values: fresh(values) }
 }
 
 /** Her stored draft, with the changes on top that she has made without seeing it. */
@@ -136,17 +148,30 @@ export function combined(stored: Draft, early: Draft): Draft {
   }
 }
 
-/**
- * She has pressed Save with `input` in her form, of which the app has made `output`. What the argument of an earlier
- * save has set stays due, unless she has changed that field since.
- */
-export function pressed(draft: Draft, fields: readonly string[], input: Values, output: Values): Draft {
-  const { due = {}, typed = {} } = draft
-  const isAsBefore = (field: string): boolean =>
-    field in due && field in typed && isAlike(typed[field], input[field]) && isAlike(input[field], output[field])
-  const next = { ...due, ...pick(output, fields), ...pick(due, fields.filter(isAsBefore)) }
-  const all = { ...due, ...typed, ...pick(input, fields) }
-  return { ...draft, due: next, typed: pick(all, differences(all, next)), fault: undefined }
+/** Her form at her press of Save: the saved values, those with her changes, and what the app has made of those. */
+export interface Submitted {
+  readonly base: Values
+  readonly input: Values
+  readonly output: Values
+}
+
+/** These fields are due. What the argument of an earlier save has set stays due, unless she has changed that field since. */
+export function pressed(draft: Draft, fields: readonly string[], submitted: Submitted): Draft {
+  const [due, typed] = [{ ...draft.due }, { ...draft.typed }]
+  const keepLater: Rules['leaf'] = ({ base, current, unsaved }) => (isAlike(base, current) ? unsaved : current)
+  for (const field of fields) {
+    let [input, output] = [submitted.input[field] ?? null, submitted.output[field] ?? null] as unknown[]
+    // An answer has come since her press, so her input lacks its rows and ids.
+    if (!isAlike(submitted.base[field], draft.base[field])) {
+      output = walk({ base: input, current: draft.values[field] ?? null, unsaved: output }, { leaf: keepLater })
+      input = draft.values[field] ?? null
+    }
+    if (field in due && field in typed && isAlike(typed[field], input) && isAlike(input, output)) continue
+    due[field] = output
+    if (isAlike(input, output)) delete typed[field]
+    else typed[field] = input
+  }
+  return { ...draft, due, typed, fault: undefined }
 }
 
 /**

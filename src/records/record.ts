@@ -113,11 +113,12 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
         new RecordError(this.#status === 'deleted' ? 'deleted' : 'backend', 'The record has not loaded.')
       )
     const isOpen = !this.#end.signal.aborted
-    if (isOpen) this.#prepare()
+    if (isOpen) this.#take(true)
     const fault = this.#formError ?? this.#unparsed
     if (fault) throw fault
-    const { press } = form
+    const press = form.takePress(isGroup(given))
     const { base, input } = press
+    if (isOpen) this.#prepare()
     const making = isGroup(given) ? form.outputOf(press, given, 'preventDefault' in Object(event)) : input
     const output = making instanceof Promise ? await making : making
 
@@ -125,7 +126,8 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     // Another form may have gone on with the draft since this one has closed.
     const hers = (stored ? touchedIn(stored) : []).filter((field) => isOpen || !isAlike(base[field], input[field]))
     const fields = [...new Set([...hers, ...differences(input, output)])]
-    const draft = fields.length > 0 && pressed(stored ?? this.#newDraft(this.#saved.values), fields, input, output)
+    const draft =
+      fields.length > 0 && pressed(stored ?? this.#newDraft(this.#saved.values), fields, { base, input, output })
     if (!draft && this.#status === 'deleted') throw new RecordError('deleted', 'This record was deleted.')
     this.#ending = draft ? undefined : 'saved'
     if (draft) drafts.set(this.#key, draft)
@@ -220,9 +222,8 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
       this.#parts.drafts.set(this.#key, { ...draft, ...kinds })
   }
 
-  /** Before a save: takes her last change, drops the fields that record and form have lost, and asks about missing rows. */
+  /** Before a save: drops the fields that record and form have lost, and asks about missing rows. */
   #prepare(): void {
-    this.#take(true)
     const [saved = {}, rest] = [this.#saved?.values, this.#form.takeWithoutMissing()]
     const draft = this.#draft() ?? this.#newDraft(saved)
     const dropped = Object.keys(draft.base).filter((field) => !(field in saved) && this.#form.lacks(field))

@@ -1,18 +1,32 @@
 /** A person at an app in jsdom, with a backend in the same page and a room that never opens. */
+import { createRequire } from 'node:module'
 import { expect, onTestFinished } from 'vitest'
 import type { DraftState } from '../app/drafts.js'
 import { ObservableValue } from '../client/observable.js'
 import { eventually } from '../react/test-render.js'
+import { createTurns } from '../shared/in-turn.js'
 import { createRecords } from './records.js'
-import { ofBrowser } from './surroundings.js'
+import { ofBrowser, type Surroundings } from './surroundings.js'
 import type { App, Layout, Mount, Values } from './test-apps.js'
 
-/** Her next action, or an answer from the network, comes in a task of its own. */
-export const nextTask = () => new Promise((resolve) => setTimeout(resolve))
+const scheduler = createRequire(import.meta.filename)('scheduler')
+
+/** Her next action, or an answer from the network, comes in a task of its own, when React has rendered. */
+export async function nextTask(): Promise<void> {
+  const timer = () => new Promise((resolve) => setTimeout(resolve))
+  await timer()
+  await new Promise((resolve) => scheduler.unstable_scheduleCallback(scheduler.unstable_IdlePriority, resolve))
+  // React's effects may have run in that same task.
+  await timer()
+}
 
 export const refusal = (status: number) => Object.assign(new Error(`status ${status}`), { status })
 
 export function backendOf(start: Values) {
+  async function travel(): Promise<void> {
+    await nextTask()
+    if (backend.isOffline) throw new TypeError('Failed to fetch')
+  }
   const backend = {
     values: start,
     version: 1,
@@ -30,12 +44,11 @@ export function backendOf(start: Values) {
       backend.version += 1
     },
     async load() {
-      await nextTask()
-      if (backend.isOffline) throw new TypeError('Failed to fetch')
+      await travel()
       return structuredClone({ values: backend.values, version: backend.version })
     },
     async save(_id: unknown, sent: Values, version: unknown) {
-      await backend.load()
+      await travel()
       await backend.before(sent)
       if (version !== backend.version) throw refusal(409)
       const contacts = (sent['contacts'] as Values[] | undefined)?.map((row) => ({
@@ -70,7 +83,24 @@ export function backendOf(start: Values) {
 export function recordsFor(backend: Pick<ReturnType<typeof backendOf>, 'load' | 'save'>) {
   const state = new ObservableValue<DraftState>('present')
   const place = { user: 'ann', prefix: 'ann/', state, confirm: async () => true, changed() {} }
-  const records = createRecords(new Promise(() => {}), Promise.resolve(place), 'customer', backend, ofBrowser())
+  let isOpen = true
+  /** A page that has gone gets no answer. */
+  const whileOpen = <T>(answer: Promise<T>) => answer.finally(() => isOpen || new Promise(() => {}))
+  const calls = {
+    load: () => whileOpen(backend.load()),
+    save: (id: unknown, values: Values, version: unknown) => whileOpen(backend.save(id, values, version)),
+  }
+  // Node's own locks would outlast a page that has gone.
+  const inTurn = createTurns()
+  const surroundings: Surroundings = { ...ofBrowser(), exclusively: (_, run) => inTurn(run) }
+  const all = createRecords(new Promise(() => {}), Promise.resolve(place), 'customer', calls, surroundings)
+  const records = {
+    ...all,
+    close() {
+      isOpen = false
+      all.close()
+    },
+  }
   onTestFinished(() => {
     records.close()
     localStorage.clear()
@@ -195,7 +225,8 @@ export async function planDesk(mount: Mount, start: Values, layout: Layout) {
     async refetch(data = backend.values): Promise<void> {
       await nextTask()
       app?.fill(structuredClone(data))
-      await nextTask()
+      // React renders for the data and for the reset. React Hook Form doubles a row that is removed before those effects.
+      for (let render = 0; render < 3; render++) await nextTask()
     },
     async reload(changes?: Partial<Layout>, cached?: Values): Promise<void> {
       leave()

@@ -92,6 +92,7 @@ export function itKeepsHerWork(mount: Mount, hasNames = true): void {
     ann.backend.job(changes)
     const release = ann.backend.holdAnswer()
     const saved = await ann.submit()
+    await ann.becomes({ draft: 'saving' })
     await ann.type(' and head o')
     release()
     await saved()

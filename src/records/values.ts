@@ -73,9 +73,17 @@ export function isAlike(one: unknown, other: unknown): boolean {
   if (typeof one !== 'object' || typeof other !== 'object')
     return [typeof one, typeof other].sort().join() === 'number,string' && `${one}` === `${other}`
   if (one instanceof Date || other instanceof Date) return one.valueOf() === other.valueOf()
-  if (Array.isArray(one) !== Array.isArray(other)) return false
-  if (Array.isArray(one) && one.length !== (other as unknown[]).length) return false
-  return differences(one as Values, other as Values).length === 0
+  if (Array.isArray(one) || Array.isArray(other))
+    return (
+      Array.isArray(one) &&
+      Array.isArray(other) &&
+      one.length === other.length &&
+      one.every((row, at) => isAlike(row, other[at]))
+    )
+  // A letter compares each row several times, so this makes no object.
+  for (const name in one) if (!isAlike((one as Values)[name], (other as Values)[name])) return false
+  for (const name in other) if (!(name in one) && !isAlike(undefined, (other as Values)[name])) return false
+  return true
 }
 
 /** The fields in which the two are not alike. */

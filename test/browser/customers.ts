@@ -15,6 +15,7 @@ import {
   type Page,
   expect as quickly,
 } from '@playwright/test'
+import type { Plugin } from 'vite'
 import { buildCustomers, customersFolder } from '../../scripts/customers-pages.js'
 import { freePort } from '../../scripts/port.js'
 import { resolveFlag, root } from '../../scripts/tree.js'
@@ -30,17 +31,25 @@ export type Kind = (typeof kinds)[number]
 
 type Values = Record<string, unknown>
 
+/** Files of `pages/` without their extension, which are built in place of the example's page. */
+interface OtherPages {
+  readonly pages: readonly string[]
+  readonly plugins: Plugin[]
+}
+
 /** `development` gives React's build in which StrictMode runs each effect twice. */
-async function buildPages(folder: string, mode: 'production' | 'development'): Promise<void> {
-  const others = ['plain', 'vue']
-  const input = Object.fromEntries(others.map((kind) => [kind, join(root, `test/browser/pages/customers-${kind}.ts`)]))
+async function buildPages(folder: string, mode: 'production' | 'development', given?: OtherPages): Promise<void> {
+  const others = given?.pages ?? ['plain', 'vue']
+  const fileOf = (kind: string) => join(root, `test/browser/pages/${given ? '' : 'customers-'}${kind}.ts`)
+  const input = Object.fromEntries(others.map((kind) => [kind, fileOf(kind)]))
   await buildCustomers(folder, {
+    plugins: given?.plugins ?? [],
     define: { 'process.env.NODE_ENV': JSON.stringify(mode) },
     // This build of Vue compiles templates.
     resolve: { alias: [{ find: /^vue$/, replacement: 'vue/dist/vue.esm-bundler.js' }] },
     build: {
       rolldownOptions: {
-        input: { index: join(customersFolder, 'index.html'), ...input },
+        input: given ? input : { index: join(customersFolder, 'index.html'), ...input },
         output: { entryFileNames: '[name].js' },
       },
     },
@@ -69,9 +78,13 @@ export class Office {
     this.#port = port
   }
 
-  static async open(browser: Browser, mode: 'production' | 'development' = 'production'): Promise<Office> {
+  static async open(
+    browser: Browser,
+    mode: 'production' | 'development' = 'production',
+    pages?: OtherPages,
+  ): Promise<Office> {
     const office = new Office(browser, await freePort())
-    await buildPages(join(office.#folder, 'pages'), mode)
+    await buildPages(join(office.#folder, 'pages'), mode, pages)
     await office.startServer()
     return office
   }

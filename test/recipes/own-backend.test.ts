@@ -96,4 +96,4 @@ it('the session ends only if the person leaves', async () => {
   expect(fetch).toHaveBeenCalledOnce()
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(page, { 'function Shared(': '`test/browser/record-apps.spec.ts` runs it in react-admin' })

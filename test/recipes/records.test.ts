@@ -33,4 +33,4 @@ it('shows the editor, and saves a plain form', async () => {
   expect(form.firstElementChild?.shadowRoot?.querySelector('[role=status]')?.textContent).toBe('Saved.')
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(page, { 'form.setFieldValue': '`src/records/tanstack.test.ts` runs all stories with it' })

@@ -99,7 +99,10 @@ export function hookForm(form: HookForm): Adapter {
             const isReset = !name && (hasOtherDefaults || ('type' in event && isAlike(values, defaultValues)))
             defaults = defaultValues
             if (isReset) awaitRender()
-            changed(type ? 'person' : isReset ? 'reset' : 'script', name ? pathIn(folded(values), name) : undefined)
+            changed(
+              type ? 'person' : isReset ? 'reset' : 'script',
+              name ? pathIn(folded(values), name) : 'type' in event ? [] : undefined,
+            )
           },
         }),
         form.subscribe({

@@ -1,6 +1,7 @@
 /** Tells a change that a widget has made for her from one by which the app fills its form. */
 import { shapeOf } from '../paths.js'
-import { encode, isAlike, isGroup, type Values } from '../values.js'
+import { idOf } from '../rows.js'
+import { differences, encode, isAlike, isGroup, only, type Values } from '../values.js'
 import { applied, eachChange } from '../walk.js'
 
 /** The app's query may answer with a record that is so many loads and saves old. */
@@ -51,7 +52,9 @@ export class Judge {
 
 /** True if the change has given the form values of that record, and some of those are not the saved ones. */
 function isFilledBy(record: Values, { from, to }: Change, base: Values): boolean {
-  const has = (values: Values): boolean => isAlike(applied(values, from, to), values)
+  const fields = differences(from, to)
+  const has = (values: Values): boolean =>
+    isAlike(only(to, fields), only(values, fields)) || isAlike(applied(values, from, to), values)
   return has(record) && !has(base)
 }
 
@@ -59,7 +62,7 @@ function isFilledBy(record: Values, { from, to }: Change, base: Values): boolean
 function changesIn(base: Values, values: Values): Map<string, unknown> {
   const changes = new Map<string, unknown>()
   eachChange(base, values, ({ base: old, unsaved }, path) => {
-    let key = old === undefined && isGroup(unsaved) ? shapeOf(path) : encode(path)
+    let key = old === undefined && isGroup(unsaved) ? `${shapeOf(path)} ${idOf(unsaved)}` : encode(path)
     while (changes.has(key)) key += '+'
     changes.set(key, unsaved)
   })

@@ -44,8 +44,11 @@ export class PlainForm implements Adapter {
     this.#form = form
     this.#look = watchControls(form, (records) => this.#follow(records), signal)
     // A control outside the form can belong to it by its attribute `form`.
-    const hear = ({ target }: Event): void => {
-      if ((target as Control).form === form && !isWriting) this.#listener?.changed('person')
+    let last: Event | undefined
+    const hear = (event: Event): void => {
+      const isNew = event !== last
+      last = event
+      if (isNew && (event.target as Control).form === form && !isWriting) this.#listener?.changed('person')
     }
     for (const target of [form, form.ownerDocument]) {
       listen(target, 'input change', hear, signal, false)
@@ -66,7 +69,7 @@ export class PlainForm implements Adapter {
     if (!this.#fields) return this.#unfilled()
     const strays = this.#fields.filter((field) => field.controls.some(this.#isStray))
     // A framework may have given a row's controls to another row.
-    if (strays.some(({ path, slots }) => slots.length > 0 && `${path}` === 'id')) this.#tie(true)
+    if (strays.some(isTie)) this.#tie(true)
     for (const field of strays.length > 0 ? this.#fields : []) {
       const changed = field.controls.find(this.#isStray)
       if (!changed) continue
@@ -189,7 +192,7 @@ export class PlainForm implements Adapter {
         `${path}` !== 'id'
       const isShown = written && !isVacated && !isMoved && written.value === encode(value)
       if (isShown && (isNews || !controls.some(this.#isStray))) continue
-      if (!isOwn && !isToken) {
+      if (!isOwn && !isToken && !(isTie(field) && slot?.id)) {
         this.#filled.add(first.name)
         const drawn = first.value
         show(controls, unboxed(value))
@@ -203,8 +206,10 @@ export class PlainForm implements Adapter {
   /** Takes the value of a field from its controls. */
   #read(field: Field, changed: Control): void {
     const { controls, owner, path } = field
-    const value = boxed(valueIn(controls, changed, this.#written.get(changed)?.sample))
-    place(owner, path, value)
+    const value = isTie(field)
+      ? valueAt(owner, path)
+      : boxed(valueIn(controls, changed, this.#written.get(changed)?.sample))
+    if (!isTie(field)) place(owner, path, value)
     this.#note(field, value, false)
   }
 
@@ -214,7 +219,7 @@ export class PlainForm implements Adapter {
     for (const field of this.#fields ?? []) {
       const [first] = field.controls as [Control]
       if (field.slots.at(-1) !== slot) continue
-      if (`${field.path}` !== 'id' || first.type !== 'hidden') this.#read(field, first)
+      this.#read(field, first)
     }
   }
 
@@ -251,6 +256,11 @@ export class PlainForm implements Adapter {
       this.#locked.set(control, how)
     }
   }
+}
+
+/** A row's hidden id only tells which row the app has drawn, and never changes one. */
+function isTie({ controls: [first], path, slots }: Field): boolean {
+  return slots.length > 0 && `${path}` === 'id' && first?.type === 'hidden'
 }
 
 /** Puts each entry of a list that is no object into one, under the key ''. */

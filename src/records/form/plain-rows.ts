@@ -32,6 +32,10 @@ export interface Slot {
   row: Values | undefined
   /** Takes the values of its controls while it is spare. */
   spare: Values
+  /** The id that the app has drawn in it. Such a slot shows no other row. */
+  id: string
+  /** True for a blank row that has come at her request, as by Add. No other row takes it. */
+  isHers?: boolean
   /** The row that it has shown last, or that the app has drawn in it. */
   last: Values
 }
@@ -84,7 +88,7 @@ export class Rows {
     const next = this.slots.slice(this.slots.indexOf(slot)).find(({ row }) => row && list.includes(row))?.row
     list.splice(next ? list.indexOf(next) : list.length, 0, slot.spare)
     place(slot.owner, slot.path, list)
-    slot.row = slot.last = slot.spare
+    Object.assign(slot, { row: slot.spare, last: slot.spare, isHers: false })
   }
 
   #tieIn(entries: readonly Entry[], owner: Values, base: unknown, slots: readonly Slot[], drawing: Drawing): Field[] {
@@ -120,11 +124,14 @@ export class Rows {
   #slotFor(parts: readonly Entry[], outer: readonly Slot[], owner: Values, path: Path): { slot: Slot; isNew: boolean } {
     const controls = parts.flatMap((part) => part.controls)
     const known = controls.map((control) => this.#slotsOf.get(control)?.[outer.length]).find(Boolean)
-    const slot = Object.assign(known ?? { row: undefined, spare: {}, last: contentOf(parts) }, {
-      controls,
-      owner,
-      path,
-    })
+    const slot = Object.assign(
+      known ?? { row: undefined, spare: {}, last: contentOf(parts), id: idOf(contentOf(parts)) },
+      {
+        controls,
+        owner,
+        path,
+      },
+    )
     for (const control of controls)
       this.#slotsOf.set(control, [...outer, slot, ...(this.#slotsOf.get(control)?.slice(outer.length + 1) ?? [])])
     return { slot, isNew: !known }
@@ -137,17 +144,17 @@ export class Rows {
     const hasLost = had.some((slot) => !drawn.some((one) => one.slot === slot))
     const loose = drawn.filter(({ slot, parts }) => {
       // A framework removes the last row, and moves the others' values up.
-      const isReused =
-        slot.controls.some(isStray) &&
-        (hasLost || (idOf(contentOf(parts)) !== idOf(slot.last) && idOf(contentOf(parts)) !== idOf(slot.row)))
-      if (isReused) slot.last = contentOf(parts)
+      const now = slot.controls.some(isStray) ? contentOf(parts) : undefined
+      const hasOtherId = ![slot.id, idOf(slot.row), ''].includes(idOf(now))
+      if (now && (hasOtherId || (hasLost && !slot.id)))
+        Object.assign(slot, { last: now, id: hasOtherId ? idOf(now) : '' })
       else if (slot.row && free.delete(slot.row)) return false
       else if (slot.row) this.vacated.push(Object.assign(slot, { last: slot.row, spare: {} }))
       slot.row = undefined
       return true
     })
     const take = (slot: Slot, row: Values | undefined): void => {
-      if (row && free.delete(row)) slot.row = row
+      if (row && !slot.isHers && free.delete(row)) slot.row = row
     }
 
     // First by what the app has drawn, and then by the number and the order of the blank ones.
@@ -181,7 +188,7 @@ export class Rows {
         )
     for (const { slot, isNew } of loose) {
       // A row that a filter hides must not show in a slot that has been spare all along.
-      if (!slot.row && !(isNew && idOf(slot.last)))
+      if (!slot.row && !slot.id)
         take(
           slot,
           [...free].find((row) => isNew || !this.#numbers.has(row)),
@@ -190,6 +197,7 @@ export class Rows {
       const isCopy = list.some((row) => idOf(row) === idOf(slot.last)) || !idOf(slot.last)
       if (!isCopy || isRemoved(slot)) this.vacated.push(slot)
       else if (isNews && Object.keys(slot.last).length > 0) this.added.push(slot)
+      else slot.isHers = isNews
     }
 
     for (const { slot, number } of drawn) if (slot.row) this.#numbers.set(slot.row, number)

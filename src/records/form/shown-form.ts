@@ -53,6 +53,8 @@ export class ShownForm {
   #restores = { count: 0, at: 0 }
   /** The form as it was when its present submit began. She may type on during the validation. */
   #press: Press | undefined
+  /** How often the form has told of that submit. */
+  #submits = 0
   #hasSubmitted = false
   #checking: ReturnType<typeof setTimeout> | undefined
   /** She has left the control of her last input since the last check. */
@@ -199,8 +201,10 @@ export class ShownForm {
   }
 
   /** The form at her press of Save. */
-  get press(): Press {
-    return this.#press ?? { base: this.#base, input: this.#shown ?? {}, raw: this.#seen }
+  takePress(hasArgument: boolean): Press {
+    const press = (hasArgument && this.#press) || this.#now()
+    if (hasArgument) this.#press = undefined
+    return press
   }
 
   /**
@@ -232,13 +236,20 @@ export class ShownForm {
     else if (isFirst) queueMicrotask(() => this.#told && !this.#signal.aborted && this.#listeners.changed())
   }
 
+  /** A second submit can begin while the first one waits for its save, and the form then tells no more than that it submits. */
   readonly #hearSubmit = (isSubmitting: boolean): void => {
-    if (isSubmitting === Boolean(this.#press)) return
+    const isValidating = this.#press && this.#submits === 1
+    this.#submits = isSubmitting ? this.#submits + (isValidating ? 0 : 1) : 0
+    if (isSubmitting && isValidating) return
     this.#press = undefined
     if (!isSubmitting) return
     this.#listeners.changed()
     this.#hasSubmitted = true
-    this.#press = this.press
+    this.#press = this.#now()
+  }
+
+  #now(): Press {
+    return { base: this.#base, input: this.#shown ?? {}, raw: this.#seen }
   }
 
   /** The app has filled the form, so it shows the record and her draft again. */

@@ -1,4 +1,4 @@
-import { useEffect, useMemo, useRef, useState } from 'react'
+import { useCallback, useEffect, useMemo, useRef, useState, useSyncExternalStore } from 'react'
 import { typeOf } from '../../client/arguments.js'
 
 import { RecordError } from '../errors.js'
@@ -75,12 +75,12 @@ export function useRecord<V, I>(records: Records<V, I>, id: I, form: object): Re
   const [renewals, setRenewals] = useState(0)
   const opened = useRef<unknown>(undefined)
   const key = useMemo(() => ({ records, id, form: stable, renewals }), [records, id, stable, renewals])
-  const [shown, setShown] = useState<{ key: unknown; record: OpenRecord; state: RecordState }>()
+  const [shown, setShown] = useState<{ key: unknown; record: OpenRecord }>()
 
   useEffect(() => {
     opened.current = formIn(key.form)
     const record = key.records.open(key.id, opened.current as HTMLFormElement)
-    record.subscribe((state) => setShown({ key, record, state }))
+    setShown({ key, record })
     return record.close
   }, [key])
   useEffect(() => {
@@ -88,7 +88,14 @@ export function useRecord<V, I>(records: Records<V, I>, id: I, form: object): Re
     if (now && now !== opened.current) setRenewals(renewals + 1)
   })
 
-  const { record = notOpen, state = opening } = shown?.key === key ? shown : {}
+  const open = shown?.key === key ? shown.record : undefined
+  const record = open ?? notOpen
+  // React would hold back a state that a form's action has set, such as "Saving…", until that action has ended.
+  const state = useSyncExternalStore(
+    useCallback((changed) => open?.subscribe(changed) ?? (() => {}), [open]),
+    () => open?.current ?? opening,
+    () => opening,
+  )
   return useMemo(() => {
     const { save, discard, ask, withdraw, takeOver, handOver, decline, answer } = record
     return { ...state, save, discard, ask, withdraw, takeOver, handOver, decline, answer }
