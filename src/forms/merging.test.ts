@@ -297,8 +297,8 @@ it.each([
 ])('[N13] merges two lines of a text with CRLF, if %s', async (_, text) => {
   const story = await part(
     (ann) => (text.includes('\r') ? ann.type('notes', replace('One', 'Uno')) : ann.set('f/notes', text)),
-    (bob) => bob.type('notes', replace('Three', 'Drei')),
+    (bob) => bob.type('notes', replace('Two', 'Zwei')),
     { notes: 'One\r\nTwo\r\nThree' },
   )
-  expect(await settled(story, story.bob, 'notes')).toBe(text.replace('Three', 'Drei'))
+  expect(await settled(story, story.bob, 'notes')).toBe(text.replace('Two', 'Zwei'))
 })

@@ -50,11 +50,11 @@ export function folded(values: Values): Values {
     const row = rowOf(name)
     return row ? [{ name, row }] : []
   })
-  if (rows.length === 0) return values
   const lists: Record<string, Values> = {}
   for (const { name, row } of rows) place(lists, row, values[name])
   const isList = ([, list]: [string, Values]): boolean => Object.keys(list).every((key, at) => key === `${at}`)
   const whole = new Map(Object.entries(lists).filter(isList))
+  if (whole.size === 0) return values
   return Object.fromEntries([
     ...Object.entries(values).filter(([name]) => !whole.has(rowOf(name)?.[0] ?? '')),
     ...[...whole].map(([key, list]) => [key, Object.values(list)]),

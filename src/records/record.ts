@@ -116,10 +116,10 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     if (isOpen) this.#take(true)
     const fault = this.#formError ?? this.#unparsed
     if (fault) throw fault
-    const press = form.takePress(isGroup(given))
+    const press = form.submits.takePress(isGroup(given))
     const { base, input } = press
     if (isOpen) this.#prepare()
-    const making = isGroup(given) ? form.outputOf(press, given, 'preventDefault' in Object(event)) : input
+    const making = isGroup(given) ? form.submits.outputOf(press, given, 'preventDefault' in Object(event)) : input
     const output = making instanceof Promise ? await making : making
 
     const stored = this.#draft()

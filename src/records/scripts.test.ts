@@ -184,3 +184,40 @@ it('saves after `close()` what the form had then, and not her typing in its next
   expect([await save(), ann.backend.values]).toEqual(['saved', { name: 'Acme Ltd', phone: '1' }])
   expect([ann.control('phone').value, ann.app.record.draft]).toEqual(['2', 'unsaved'])
 })
+
+it("keeps her draft if the app's query answers just after her input in a search box, or her press of a menu's Refresh", async () => {
+  const ann = await planDesk(apps.Vue, { name: 'Acme' }, { controls: { name: {} } })
+  const [search, refresh] = [document.createElement('input'), document.createElement('button')]
+  document.querySelector('form')?.after(search, Object.assign(refresh, { onclick: () => refresh.remove() }))
+  await ann.set('name', 'Acme Ltd')
+  await ann.click(search)
+  await ann.enter('Bolt')
+  await ann.refetch()
+  await ann.click(refresh)
+  await ann.refetch()
+  expect([ann.control('name').value, ann.app.record.draft]).toEqual(['Acme Ltd', 'unsaved'])
+})
+
+it('keeps the address of a file when she passes through its empty input', async () => {
+  const ann = await sit({ name: 'Acme', logo: '/logo.png' }, (form) => [
+    inputs(form, 'name'),
+    h('input', { key: 'logo', type: 'file', ...form.register('logo') }),
+  ])
+  await ann.click(ann.control('logo'))
+  await ann.set('name', 'Acme Ltd')
+  await ann.save()
+  expect(ann.backend.values).toEqual({ name: 'Acme Ltd', logo: '/logo.png' })
+})
+
+it("shows a town that a plain form's listener has emptied for the record's country", async () => {
+  const ann = await planDesk(
+    apps['a plain form'],
+    { town: 'Ulm', country: 'DE' },
+    { controls: { town: {}, country: {} } },
+  )
+  ann.control('country').onchange = () => Object.assign(ann.control('town'), { value: '' })
+  ann.backend.job({ town: 'Linz', country: 'AT' })
+  await ann.comeBack()
+  await ann.shows('country', 'AT')
+  expect([ann.control('town').value, ann.app.record.draft]).toEqual(['Linz', null])
+})

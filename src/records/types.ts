@@ -53,7 +53,8 @@ export interface HookForm {
   reset(values: never, options?: never): void
   resetDefaultValues?(values: never, options?: never): void
   handleSubmit(onValid: (values: unknown) => undefined): () => Promise<unknown>
-  subscribe(options: { formState: { values?: true; isSubmitting?: true }; callback(event: object): void }): () => void
+  watch(callback: never): unknown
+  subscribe(options: never): () => void
 }
 
 export interface Colleague {

@@ -59,5 +59,6 @@ test("a record's banner asks about overlaps, fits a phone, and passes axe in lig
 
   await page.evaluate(() => api.showStates())
   await expect(page.getByText('Also here: Ann Sommer, <b>Eve</b>.')).toBeVisible()
+  await expect(page.getByRole('button', { name: 'Remove them' })).toBeVisible()
   await check('states')
 })

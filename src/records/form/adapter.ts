@@ -53,7 +53,7 @@ export function isElement(form: unknown): form is HTMLFormElement {
 export function adapterOf(form: unknown, signal: AbortSignal): Adapter {
   const has = (...names: string[]): boolean => names.every((name) => typeof Object(form)[name] === 'function')
   if (isElement(form)) return new PlainForm(form, signal)
-  if (has('getValues', 'reset', 'subscribe')) return hookForm(form as HookForm)
+  if (has('getValues', 'setValue', 'reset', 'handleSubmit', 'watch', 'subscribe')) return hookForm(form as HookForm)
   if (!has('get', 'set', 'subscribe'))
     throw new TypeError(
       `form: expected a <form>, the result of useForm, or { get, set, subscribe }, got ${typeOf(form)}`,

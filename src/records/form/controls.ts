@@ -1,5 +1,5 @@
 /** The controls that show a record: which are secrets, and what they cannot show or parse. */
-import { isChoice, isTyped, labelOf } from '../../forms/controls.js'
+import { isActive, isChoice, isTyped, labelOf } from '../../forms/controls.js'
 import { plain } from '../../forms/dom.js'
 import { markAttribute, markStyle } from '../../forms/marks.js'
 import { isNamedAsSecret, isSecret } from '../../forms/secrets.js'
@@ -83,10 +83,12 @@ export class Controls {
     return this.#forms.has(form) || texts.filter(Boolean).length > texts.length / 2
   }
 
-  /** A secret control without a name, as with `v-model`, is found by its value. */
+  /** A secret control without a name, as with `v-model`, is found by its value. A first letter could be any value. */
   kindsOf(values: Values): Kinds {
     this.#all()
-    const texts = this.#secrets.flatMap(({ value }) => value || [])
+    const texts = this.#secrets.flatMap((control) =>
+      control.value.length > 2 && !isActive(control) ? control.value : [],
+    )
     if (texts.length > 0)
       mapLeaves(values, (value, path) => texts.includes(`${value}`) && this.#add('secrets', shapeOf(path)))
     return this.#kinds
@@ -133,6 +135,7 @@ export class Controls {
   wears(path: Path, old: unknown, now: unknown): boolean {
     const [control] = this.at(path)
     if (!control || control.type === 'checkbox' || isGroup(old) || Array.isArray(old)) return false
+    if (control.type === 'file') return !now
     if (control.type === 'radio') return !now && this.at(path).every(({ value }) => value !== `${old}`)
     const probe = control.cloneNode(true) as Control
     probe.value = `${old ?? ''}`

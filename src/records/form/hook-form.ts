@@ -7,16 +7,14 @@ import type { Adapter } from './adapter.js'
 
 interface Told {
   readonly name?: string | undefined
-  /** Only a control's own event has one. A reset has this member too, without a value. */
+  /** Only a control's own event has one. `setValues` has this member too, without a value. */
   readonly type?: string | undefined
-  readonly values: Values
-  readonly defaultValues: Values
-  readonly isSubmitting: boolean
+  readonly values?: Values | undefined
 }
 
 /** The app's `resetOptions` must not keep other values. */
 const whole = { keepValues: false, keepDirtyValues: false, keepDefaultValues: false }
-const keep = { keepErrors: true, keepTouched: true, keepIsSubmitted: true, keepSubmitCount: true }
+const keep = { keepErrors: true, keepTouched: true, keepIsSubmitted: true, keepSubmitCount: true, keepIsValid: true }
 
 export function hookForm(form: HookForm): Adapter {
   const raw = (): Values => form.getValues() as Values
@@ -24,11 +22,9 @@ export function hookForm(form: HookForm): Adapter {
   const reset = (values: Values, options: object): void => form.reset(values as never, options as never)
   /** The default values that the form was given last. */
   let given: Values = {}
-  /** The form's own object of default values. A reset replaces it. */
-  let defaults: unknown
   /** Set from a reset until the next render, since `setValue` then does not reach the rows of `useFieldArray`. */
   let rendering: ReturnType<typeof setTimeout> | undefined
-  let isResolving = false
+  let [hasNewBase, isSubmitting, isResolving] = [false, false, false]
 
   function awaitRender(): void {
     clearTimeout(rendering)
@@ -53,9 +49,17 @@ export function hookForm(form: HookForm): Adapter {
 
   function setBase(base: Values): void {
     given = unfolded(base)
-    // A reset would end a submit whose validation is under way. Older versions have no other call.
-    if (form.resetDefaultValues) form.resetDefaultValues(given as never)
-    else reset(given, { ...keep, ...whole, keepValues: true })
+    hasNewBase = !form.resetDefaultValues
+    form.resetDefaultValues?.(given as never)
+    resetBase()
+  }
+
+  /** Older versions have only `reset` for that, which would end a submit. */
+  function resetBase(): void {
+    if (!hasNewBase || isSubmitting) return
+    hasNewBase = false
+    reset(given, { ...keep, ...whole, keepValues: true, keepIsSubmitSuccessful: true })
+    awaitRender()
   }
 
   return {
@@ -72,8 +76,11 @@ export function hookForm(form: HookForm): Adapter {
       const empty = mapFields(raw(), (value) => (Array.isArray(value) ? [] : typeof value === 'string' ? '' : null))
       const options = { ...(!isOther && keep), ...whole }
       given = { ...empty, ...unfolded(base) }
+      const before = unfolded(copy(raw()))
       reset(given, options)
       if (!isAlike(values, base)) reset({ ...empty, ...next }, { ...options, keepDefaultValues: true })
+      // In older versions a reset before the next render misses the inputs, and with `shouldUnregister` the values.
+      for (const old of [before, given]) patch(old, next, [])
       awaitRender()
     },
     async resolve() {
@@ -89,29 +96,30 @@ export function hookForm(form: HookForm): Adapter {
       return resolved
     },
     subscribe({ changed, submitting }) {
-      const stops = [
-        form.subscribe({
-          formState: { values: true },
-          callback(event: Told) {
-            const { name, type, values, defaultValues } = event
-            const hasOtherDefaults =
-              defaults !== undefined && defaults !== defaultValues && !isAlike(given, defaultValues)
-            const isReset = !name && (hasOtherDefaults || ('type' in event && isAlike(values, defaultValues)))
-            defaults = defaultValues
-            if (isReset) awaitRender()
-            changed(
-              type ? 'person' : isReset ? 'reset' : 'script',
-              name ? pathIn(folded(values), name) : 'type' in event ? [] : undefined,
-            )
-          },
-        }),
-        form.subscribe({
-          formState: { isSubmitting: true },
-          callback: ({ isSubmitting }: Told) => isResolving || submitting(isSubmitting),
-        }),
-      ]
+      // Older versions of `subscribe` repeat the name and the type of an earlier event.
+      const watch = form.watch as (callback: (values: unknown, event: Told) => void) => { unsubscribe(): void }
+      const watching = watch((_, event) => {
+        const { name, type, values, ...state } = event
+        if (!values) return
+        // `setValues` and `unregister` have no name either, but they also tell the form's state.
+        const isReset = !name && Object.keys(state).length === 0
+        const path = name ? pathIn(folded(values), name) : 'type' in event ? [] : undefined
+        if (isReset) awaitRender()
+        changed(type ? 'person' : isReset ? 'reset' : 'script', path)
+      })
+      const stop = form.subscribe({
+        formState: { isSubmitting: true },
+        callback(state: { isSubmitting?: boolean }): void {
+          if (isResolving) return
+          isSubmitting = Boolean(state.isSubmitting)
+          submitting(isSubmitting)
+          if (hasNewBase) queueMicrotask(resetBase)
+        },
+      } as never)
       return () => {
-        for (const stop of stops) stop()
+        hasNewBase = false
+        watching.unsubscribe()
+        stop()
       }
     },
   }

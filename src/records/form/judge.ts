@@ -1,5 +1,5 @@
 /** Tells a change that a widget has made for her from one by which the app fills its form. */
-import { shapeOf } from '../paths.js'
+import { isIndex, shapeOf } from '../paths.js'
 import { idOf } from '../rows.js'
 import { differences, encode, isAlike, isGroup, only, type Values } from '../values.js'
 import { applied, eachChange } from '../walk.js'
@@ -48,6 +48,13 @@ export class Judge {
   confirm(): void {
     this.#doubtful = undefined
   }
+}
+
+/** True if it only removes one row. */
+export function isRemoval({ from, to }: Change): boolean {
+  const removes: boolean[] = []
+  eachChange(from, to, ({ unsaved }, path) => removes.push(unsaved === undefined && isIndex(path.at(-1))))
+  return removes.length === 1 && removes.every(Boolean)
 }
 
 /** True if the change has given the form values of that record, and some of those are not the saved ones. */

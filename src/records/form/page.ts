@@ -33,7 +33,7 @@ export function watchControls(
     // React sets an input's name and type to other values and back at each render.
     const seen = new Map<Node, Set<string | null>>()
     const isRelevant = ({ target, attributeName, oldValue, addedNodes, removedNodes }: MutationRecord): boolean => {
-      if (!attributeName) return [...addedNodes, ...removedNodes].some(({ nodeType }) => nodeType === 1)
+      if (!attributeName) return [...addedNodes, ...removedNodes].some(hasControls)
       const names = seen.get(target) ?? new Set()
       if (names.has(attributeName)) return false
       seen.set(target, names.add(attributeName))
@@ -47,6 +47,11 @@ export function watchControls(
   observer.observe(root, { childList: true, subtree: true, attributeFilter, attributeOldValue: true })
   signal.addEventListener('abort', () => observer.disconnect())
   return () => hear(observer.takeRecords())
+}
+
+function hasControls(node: Node): boolean {
+  const [element, controls] = [plain(node as Element), 'input,select,textarea,button,option']
+  return node.nodeType === 1 && (element.matches(controls) || element.querySelector(controls) !== null)
 }
 
 /** React renders a change before her next key only if it is made during an event such as `change`. */

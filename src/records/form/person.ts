@@ -7,10 +7,11 @@ const toldWithin = 1_000
 
 /**
  * - `now`: her action has caused the change.
+ * - `input`, `click`: she has just made an input, or pressed a button that has gone, and no change has followed yet.
  * - `earlier`: she has acted since the form was filled, so a widget may be answering her, or the app's query may be.
  * - `never`: she has not.
  */
-export type Acted = 'now' | 'earlier' | 'never'
+export type Acted = 'now' | 'input' | 'click' | 'earlier' | 'never'
 
 export class Person {
   /** The control of her last input. */
@@ -47,10 +48,10 @@ export class Person {
 
   get acted(): Acted {
     // No event tells of her actions without a page, or in an editor's frame.
-    if (!this.#page) return 'now'
+    if (!this.#page || this.#acting) return 'now'
     const { at = 0, clicked } = this.#untold ?? {}
     // A row's Remove button has gone with its row, and a Refresh button has stayed.
-    if (this.#acting || (Date.now() - at < toldWithin && !clicked?.isConnected)) return 'now'
+    if (Date.now() - at < toldWithin && !clicked?.isConnected) return clicked ? 'click' : 'input'
     return this.#hasActed || this.#page.activeElement?.localName === 'iframe' ? 'earlier' : 'never'
   }
 

@@ -7,8 +7,9 @@ import type { Adapter, Listener } from './adapter.js'
 import { isPrivate } from './controls.js'
 import { type Control, isControl, listen, watchControls } from './page.js'
 import { isPicked, show, stateOf, valueIn } from './plain-field.js'
+import type { Entry, Slot } from './plain-list.js'
 import { Removals, type Tie } from './plain-removals.js'
-import { type Entry, type Field, Rows, type Slot, withSameRows } from './plain-rows.js'
+import { type Field, Rows, withSameRows } from './plain-rows.js'
 
 type Lock = 'readOnly' | 'disabled'
 
@@ -85,6 +86,8 @@ export class PlainForm implements Adapter {
     this.#values = withSameRows(this.#values, boxed(values))
     this.#base = boxed(base)
     this.#tie(false)
+    // The app's listeners may have answered one value by emptying another.
+    if (this.hasStrays()) this.#tie(false)
   }
 
   setBase(base: Values): void {

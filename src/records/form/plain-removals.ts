@@ -1,6 +1,7 @@
 /** Decides what it means that a row's controls have left a plain form. A filter or a wizard's step takes controls away too. */
 import type { Values } from '../values.js'
-import { listOf, type Rows, type Slot } from './plain-rows.js'
+import { listOf, type Slot } from './plain-list.js'
+import type { Rows } from './plain-rows.js'
 
 /** A row, with the slot that has shown it. */
 export type Tie = readonly [row: Values, slot: Slot]

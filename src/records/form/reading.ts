@@ -22,6 +22,15 @@ export interface Look {
   readonly control: Control | undefined
 }
 
+export interface Reading {
+  /** `shown` with the changes since the last look. */
+  readonly values: Values
+  /** The form shows a value that is neither hers nor the record's. */
+  readonly isOff: boolean
+  /** One of the changes is that of her last input. */
+  readonly isTyped: boolean
+}
+
 export class Reader {
   readonly #controls: Controls
   /** The controls whose text the browser cannot parse. Their fields keep their values, although the form gives none. */
@@ -41,14 +50,13 @@ export class Reader {
     this.#unparsed.clear()
   }
 
-  /** `shown` with the changes since the last look. `isOff`: the form shows a value that is neither hers nor the record's. */
-  read({ shown, seen, now, named, control }: Look, base: Values): { values: Values; isOff: boolean } {
+  read({ shown, seen, now, named, control }: Look, base: Values): Reading {
     const above = (path: Path): Path[] => named?.filter((one) => startsWith(path, one)) ?? []
     const isSet = (path: Path): boolean => above(path).some(({ length }) => length === path.length)
     // An object that she has set is whole, so she can delete a key. A list is also named when one of its rows moves.
     const isWhole = (path: Path): boolean => !named || above(path).some((one) => !Array.isArray(valueAt(now, one)))
     const emptied = this.#takeEmptied()
-    let isOff = false
+    let [isOff, isTyped] = [false, false]
 
     /** A control that has just come brings the form's default value, which is no change of hers. */
     function hasCome({ base: old, current, unsaved }: Three, path: Path): boolean {
@@ -63,6 +71,7 @@ export class Reader {
       if (Array.isArray(unsaved) && Array.isArray(current))
         return [...unsaved, ...this.#controls.unoffered(path, current).filter((one) => !unsaved.includes(one))]
       if (!control || !this.#shows(control, path, unsaved)) return unsaved
+      isTyped = true
       this.#controls.learn(control, path)
       if (!control.validity.badInput) return typeof unsaved === 'number' ? exact(unsaved, control) : unsaved
       this.#unparsed.set(control, path)
@@ -80,7 +89,7 @@ export class Reader {
       ...pick(now, echoed),
     })
     const values = walk({ base: from, current: shown, unsaved: now }, { leaf, whole, leavesOut }) as Values
-    return { values: values === shown ? shown : respelled(values, base), isOff }
+    return { values: values === shown ? shown : respelled(values, base), isOff, isTyped }
   }
 
   /**

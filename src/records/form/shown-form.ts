@@ -3,24 +3,24 @@ import { typeOf } from '../../client/arguments.js'
 import { report } from '../../client/observable.js'
 import type { Kinds } from '../draft.js'
 import type { RecordError } from '../errors.js'
-import { folded, type Path } from '../paths.js'
-import { copyOf, differences, isAlike, only, type Values } from '../values.js'
+import type { Path } from '../paths.js'
+import { copyOf, differences, isAlike, type Values } from '../values.js'
 import { applied } from '../walk.js'
 import { type Adapter, adapterOf, type Cause, isElement } from './adapter.js'
-import { needsResolver, outputOf, type Press } from './argument.js'
 import { Caret } from './caret.js'
 import { Controls } from './controls.js'
-import { type Change, Judge } from './judge.js'
+import { type Change, isRemoval, Judge } from './judge.js'
 import { followResets, listen, renderingAtOnce } from './page.js'
 import { Person } from './person.js'
 import { Reader } from './reading.js'
+import { Submits } from './submits.js'
 
 /** No event tells of a script's change of a plain control, so the page looks so often, ms. */
 const lookEvery = 250
 /** An app that sets its values again so often in a row keeps them, since it does that at each render. */
 const restoresMax = 10
 /** A longer pause between two of those ends such a row, ms. */
-const restoresWithin = 1_000
+const restoresWithin = 250
 
 export interface Listeners {
   /** `takeChange` may have a change. */
@@ -32,6 +32,7 @@ export interface Listeners {
 }
 
 export class ShownForm {
+  readonly submits: Submits
   readonly #adapter: Adapter
   readonly #listeners: Listeners
   readonly #signal: AbortSignal
@@ -51,11 +52,6 @@ export class ShownForm {
   #told: { readonly causes: Set<Cause>; readonly paths: Path[] } | undefined
   #isSetting = false
   #restores = { count: 0, at: 0 }
-  /** The form as it was when its present submit began. She may type on during the validation. */
-  #press: Press | undefined
-  /** How often the form has told of that submit. */
-  #submits = 0
-  #hasSubmitted = false
   #checking: ReturnType<typeof setTimeout> | undefined
   /** She has left the control of her last input since the last check. */
   #hasLeft = false
@@ -79,8 +75,10 @@ export class ShownForm {
     this.#person = new Person(page, look, signal)
     this.#caret = new Caret(page, this.#controls, signal)
     this.#reader = new Reader(this.#controls)
+    this.submits = new Submits(adapter, () => ({ base: this.#base, input: this.#shown ?? {}, raw: this.#seen }))
 
-    const stop = adapter.subscribe({ changed: this.#hear, submitting: this.#hearSubmit, outdated: listeners.outdated })
+    const submitting = (isSubmitting: boolean): void => this.submits.hear(isSubmitting, listeners.changed)
+    const stop = adapter.subscribe({ changed: this.#hear, submitting, outdated: listeners.outdated })
     if (typeof stop !== 'function')
       throw new TypeError(`form.subscribe: expected it to return a function, got ${typeOf(stop)}`)
     const looking = adapter.hasStrays && setInterval(look, lookEvery)
@@ -124,10 +122,15 @@ export class ShownForm {
 
     const acted = causes?.has('person') ? 'now' : this.#person.acted
     const named = this.#adapter.followsControls ? paths : undefined
-    const { values, isOff } = this.#reader.read({ shown, seen, now, named, control: this.#person.control }, this.#base)
+    const { values, isOff, isTyped } = this.#reader.read(
+      { shown, seen, now, named, control: this.#person.control },
+      this.#base,
+    )
     if (!isAlike(seen, now)) this.#person.told()
     const change = isAlike(shown, values) ? undefined : { from: shown, to: values }
-    if (change && acted !== 'now') {
+    const isSure =
+      acted === 'now' || (acted === 'input' && isTyped) || (acted === 'click' && change && isRemoval(change))
+    if (change && !isSure) {
       if ((acted === 'never' && !isSave) || !this.#judge.isHers(change, this.#base)) return this.#restore()
       if (isSave) this.#judge.confirm()
       if (this.#judge.hasDoubt) this.#listeners.outdated()
@@ -200,26 +203,6 @@ export class ShownForm {
     return rest && applied(this.#shown, this.#seen, rest)
   }
 
-  /** The form at her press of Save. */
-  takePress(hasArgument: boolean): Press {
-    const press = (hasArgument && this.#press) || this.#now()
-    if (hasArgument) this.#press = undefined
-    return press
-  }
-
-  /**
-   * Her input as the argument of `save` has changed it. `isResolved`: the argument comes straight from the form's resolver.
-   * Otherwise only another run of the resolver can tell its work from the app's, which makes the result a promise.
-   */
-  outputOf(press: Press, argument: Values, isResolved: boolean): Values | Promise<Values> {
-    const given = folded(copyOf(argument, 'the argument of save()', true, { absent: undefined }))
-    const { resolve } = this.#adapter
-    if (!resolve || !this.#hasSubmitted) return outputOf(press, press.raw, given)
-    if (isResolved || !needsResolver(press, given)) return outputOf(press, given, given)
-    const changed = differences(press.raw, this.#seen)
-    return resolve().then((resolved = given) => outputOf(press, { ...resolved, ...only(given, changed) }, given))
-  }
-
   setReadOnly(isReadOnly: boolean): void {
     this.#adapter.setReadOnly?.(isReadOnly)
   }
@@ -234,22 +217,6 @@ export class ShownForm {
     if (isHers) this.#listeners.changed()
     // React Hook Form's option `values` sets each field by its name, and only then tells of a reset.
     else if (isFirst) queueMicrotask(() => this.#told && !this.#signal.aborted && this.#listeners.changed())
-  }
-
-  /** A second submit can begin while the first one waits for its save, and the form then tells no more than that it submits. */
-  readonly #hearSubmit = (isSubmitting: boolean): void => {
-    const isValidating = this.#press && this.#submits === 1
-    this.#submits = isSubmitting ? this.#submits + (isValidating ? 0 : 1) : 0
-    if (isSubmitting && isValidating) return
-    this.#press = undefined
-    if (!isSubmitting) return
-    this.#listeners.changed()
-    this.#hasSubmitted = true
-    this.#press = this.#now()
-  }
-
-  #now(): Press {
-    return { base: this.#base, input: this.#shown ?? {}, raw: this.#seen }
   }
 
   /** The app has filled the form, so it shows the record and her draft again. */

@@ -17,6 +17,7 @@ showBanner(main, record)
 
 const ann = { user: 'ann', name: 'Ann Sommer', isSelf: false, since: Date.now() }
 const locked = { editor: ann, mayTakeOver: true }
+const question = { isOwn: false, mayKeepBoth: false }
 const states: Partial<RecordState>[] = [
   { notice: 'saved', viewers: [ann, { user: 'eve', name: '<b>Eve</b>' }] },
   locked,
@@ -28,6 +29,20 @@ const states: Partial<RecordState>[] = [
   { draft: 'waiting' },
   { draft: 'refused', error: new Error('The phone number is too short.') },
   { status: 'deleted', draft: 'unsaved' },
+  {
+    draft: 'conflict',
+    conflicts: [
+      {
+        ...question,
+        field: 'contacts',
+        reason: 'rows',
+        theirs: [{ id: 1, name: 'Al Brook', phone: '555 0100' }],
+        mine: [],
+      },
+      { ...question, field: 'stock', reason: 'unanswered', theirs: 99, mine: 99 },
+      { ...question, field: 'start', reason: 'dates', theirs: '2027-03-05', mine: '2027-03-10' },
+    ],
+  },
 ]
 
 export const api = {

@@ -14,4 +14,28 @@ export interface DeliberateBreak {
 export const outdatedTests: readonly string[] = []
 
 /** The breaks since the latest release. Each release begins with an empty list. */
-export const breaks: readonly DeliberateBreak[] = []
+export const breaks: readonly DeliberateBreak[] = [
+  {
+    upgrade:
+      "Let a Cancel button call `record.discard`, if it only calls React Hook Form's `reset()` or `form.reset()`.",
+  },
+  { upgrade: 'Load a template into a form by `setValue`, and not by `reset`.' },
+  { upgrade: 'Pass a value to `record.save`, if a script sets it before the person has acted and it has to be saved.' },
+  {
+    upgrade: 'Add the new texts to a translation of the banner, or give it the type `Partial<BannerWords>`.',
+    types: 'dates keepRows question removeRows rows unanswered'
+      .split(' ')
+      .map((name) => `BannerWords.${name} is required now`),
+  },
+  { upgrade: "Show a question's `reason`, if the app draws its own.", types: ['FieldConflict.reason is required now'] },
+  {
+    upgrade: 'Pass the whole result of `useForm`, and not only some of its calls.',
+    types: [
+      'HookForm.handleSubmit is required now',
+      'HookForm.setValue is required now',
+      'HookForm.subscribe(options) no longer takes { formState: { values: true; }; callback(): void; }',
+      'HookForm.watch is required now',
+    ],
+  },
+  { upgrade: 'Convert a number field with `Number` before you compute with it, since `01067` is a string.' },
+]
