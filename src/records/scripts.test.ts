@@ -221,3 +221,20 @@ it("shows a town that a plain form's listener has emptied for the record's count
   await ann.shows('country', 'AT')
   expect([ann.control('town').value, ann.app.record.draft]).toEqual(['Linz', null])
 })
+
+it('shows news in a widget that has a whole object or list', async () => {
+  const ann = await sit({ country: { code: 'DE' }, tags: [{ id: 1, label: 'Old' }] }, (form) =>
+    ['country', 'tags'].map((name) =>
+      h(Controller, {
+        key: name,
+        control: form.control,
+        name,
+        render: ({ field }) => h('input', { name, readOnly: true, value: JSON.stringify(field.value ?? null) }),
+      }),
+    ),
+  )
+  ann.backend.job({ country: { code: 'FR' }, tags: [{ id: 1, label: 'New' }] })
+  await ann.comeBack()
+  await ann.shows('country', '{"code":"FR"}')
+  await ann.shows('tags', '[{"id":1,"label":"New"}]')
+})

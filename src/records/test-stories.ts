@@ -94,8 +94,10 @@ export function itKeepsHerWork(mount: Mount, hasNames = true): void {
     const saved = await ann.submit()
     await ann.becomes({ draft: 'saving' })
     await ann.type(' and head o')
+    const control = document.activeElement
     release()
     await saved()
+    if (!('contacts' in changes) || changes.contacts.length === 3) expect(document.activeElement).toBe(control)
     await ann.type('f sales')
     await ann.save()
     const { contacts, ...rest } = { ...acme, ...changes }

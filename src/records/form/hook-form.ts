@@ -24,6 +24,8 @@ export function hookForm(form: HookForm): Adapter {
   let given: Values = {}
   /** Set from a reset until the next render, since `setValue` then does not reach the rows of `useFieldArray`. */
   let rendering: ReturnType<typeof setTimeout> | undefined
+  /** The fields in which she has made an input. */
+  const typedIn = new Set<string>()
   let [hasNewBase, isSubmitting, isResolving] = [false, false, false]
 
   function awaitRender(): void {
@@ -31,6 +33,17 @@ export function hookForm(form: HookForm): Adapter {
     rendering = setTimeout(() => {
       rendering = undefined
     })
+  }
+
+  /** False for an object or a list that one widget may have as a whole. Its `Controller` hears only of that name. */
+  function hasFields(path: Path): boolean {
+    const isBelow = (name: string): boolean => name.startsWith(`${path.join('.')}.`)
+    const controls = (): Element[] => [...(globalThis.document?.querySelectorAll('[name*="."]') ?? [])]
+    return (
+      path.length === 0 ||
+      [...typedIn].some(isBelow) ||
+      controls().some((one) => isBelow(`${one.getAttribute('name')}`))
+    )
   }
 
   /** A list is set as a whole, which mounts its rows anew, only if it has other rows. */
@@ -41,7 +54,8 @@ export function hookForm(form: HookForm): Adapter {
     const isSameList =
       isRows(now) && isRows(next) && now.length === next.length && now.every((row, at) => isSameRow(row, next[at]))
     const isSameGroup = isGroup(now) && isGroup(next) && (path.length === 0 || isSameRow(now, next))
-    if (!isSameList && !isSameGroup) form.setValue(path.join('.') as never, (next ?? null) as never)
+    if ((!isSameList && !isSameGroup) || !hasFields(path))
+      form.setValue(path.join('.') as never, (next ?? null) as never)
     else
       for (const key of Object.keys({ ...(path.length > 0 && now), ...next }))
         patch(valueAt(now, [key]), valueAt(next, [key]), [...path, key])
@@ -105,6 +119,7 @@ export function hookForm(form: HookForm): Adapter {
         const isReset = !name && Object.keys(state).length === 0
         const path = name ? pathIn(folded(values), name) : 'type' in event ? [] : undefined
         if (isReset) awaitRender()
+        if (type && name) typedIn.add(name)
         changed(type ? 'person' : isReset ? 'reset' : 'script', path)
       })
       const stop = form.subscribe({
