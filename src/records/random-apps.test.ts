@@ -11,7 +11,7 @@ const layout = { controls: { name: {}, 'bank.iban': { disabled: true }, 'bank.ho
 const wordsIn = (value: unknown): string[] => JSON.stringify(value).match(/\bw\d+\b/g) ?? []
 
 describe.each(Object.entries(apps))('%s', (app, mount) => {
-  it.each(inTurns([1], range(Number(process.env['HOURS'] ?? 40), 1), 4))(
+  it.each(inTurns([1], range(40, 1), 4))(
     'hour %i: the backend has each word of hers once, and all that she has left alone',
     async (hour) => {
       const prng = new Prng(`apps ${process.env['COMITY_SEED']} ${app} ${hour}`)

@@ -79,7 +79,7 @@ const english: BannerWords = {
   conflict: 'Not saved yet. These fields were also changed elsewhere.',
   question: 'Not saved yet. Please answer first.',
   dates: 'Another date was changed elsewhere. With yours, the two would change their order.',
-  unanswered: 'Your last save got no answer, and may or may not have arrived. “Theirs” is what is saved now.',
+  unanswered: 'Your last save got no answer. “Theirs” is what is saved now, which may be your work or someone else’s.',
   rows: 'These rows are no longer in the form:',
   saved: 'Saved.',
   field: (label) => label,
