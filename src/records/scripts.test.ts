@@ -238,3 +238,10 @@ it('shows news in a widget that has a whole object or list', async () => {
   await ann.shows('country', '{"code":"FR"}')
   await ann.shows('tags', '[{"id":1,"label":"New"}]')
 })
+
+it('sends her text under the key that the resolver gives it', async () => {
+  const resolver = zodResolver(z.object({ note: z.string() }).transform(({ note }) => ({ comment: note })))
+  const ann = await sit({ name: 'Acme' }, (form) => inputs(form, 'note'), { resolver })
+  await ann.set('note', 'Call back')
+  expect([await ann.save(), ann.backend.values]).toEqual(['saved', { name: 'Acme', comment: 'Call back' }])
+})

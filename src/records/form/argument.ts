@@ -35,15 +35,17 @@ export function outputOf(press: Press, resolved: Values, given: Values): Values 
       return counts(path, from, unsaved) && !(losesDigits && current.trim()) ? unsaved : current
     },
   })
-  const ofResolver = rules((path) => hers(path))
+  // Such as the repetition of an address, which a resolver checks and drops.
+  const dropped = Object.keys(only(raw, Object.keys(input))).filter((field) =>
+    [base, resolved, given].every((one) => !(field in one)),
+  )
+  // Or it gives her text another key.
+  const isNewKey = ([field = '']: Path): boolean => dropped.length > 0 && !(field in input) && !(field in raw)
+  const ofResolver = rules((path) => hers(path) || isNewKey(path))
   const ofApp = rules((path, from, to) => hers(path) || !isEcho(from, to))
   const output = walk(
     { base: resolved, current: walk({ base: raw, current: input, unsaved: resolved }, ofResolver), unsaved: given },
     ofApp,
-  )
-  // Such as the repetition of an address, which a resolver checks and drops.
-  const dropped = Object.keys(only(raw, Object.keys(input))).filter((field) =>
-    [base, resolved, given].every((one) => !(field in one)),
   )
   return { ...respelledFor(output as Values, input, base), ...pick({}, dropped) }
 }
