@@ -111,7 +111,7 @@ export function recordsFor(backend: Pick<ReturnType<typeof backendOf>, 'load' | 
 const fire = (target: Element, type: string) =>
   target.dispatchEvent(new Event(type, { bubbles: true, cancelable: true }))
 
-/** Acts in the page as a person does. Names are written with dots, whatever the form makes of them. */
+/** Acts in the page as a person does. A test writes a name with dots, also if the form has brackets. */
 export const person = {
   control(name: string, at = 0): HTMLInputElement {
     const nameOf = (one: Element) => `${one.getAttribute('name') ?? one.getAttribute('data-name')}`

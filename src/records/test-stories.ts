@@ -162,6 +162,18 @@ export function itKeepsHerWork(mount: Mount, hasNames = true): void {
     expect(ann.backend.values).toEqual({ ...start, name: 'Acme', card: { ...start.card, holder: 'Bo' } })
   })
 
+  it('shows no secret in a question', async () => {
+    const ann = await sitAt({ cvc: '737' }, { cvc: {} })
+    await ann.set('cvc', '123')
+    ann.backend.job({ cvc: '456' })
+    expect(await ann.save()).toBe('conflict')
+    await ann.becomes({ conflicts: [{ field: 'cvc', theirs: '••••', mine: '••••' }] })
+    expect(stored()).not.toMatch(/737|123|456/)
+    await ann.press('Keep mine')
+    await ann.becomes({ draft: null })
+    expect(ann.backend.values['cvc']).toBe('123')
+  })
+
   it('lets only her own page send a save that has a secret, and says so', async () => {
     const ann = await sitAt({ cvc: '737' }, { cvc: {} })
     for (const isReloaded of [false, true]) {

@@ -177,3 +177,11 @@ it('shows the typing of the holder with `live`, also to a latecomer, and stores 
   await until(() => ben.record.current.hasLock && cem.record.current.editor?.user === 'ben')
   expect([ben.form.values, cem.form.values]).toEqual([acme, acme])
 })
+
+it('shares no secret with `live`', async () => {
+  const { desk, until } = await planOffice({ name: 'Acme', cvc: '737' })
+  const [ann, ben] = [await desk('ann', { live: true }), await desk('ben', { live: true })]
+  ann.type({ cvc: '123', name: 'Acme Ltd' })
+  await until(() => ben.form.values['name'] === 'Acme Ltd')
+  expect(ben.form.values['cvc']).toBe('737')
+})

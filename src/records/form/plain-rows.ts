@@ -1,6 +1,6 @@
 /**
- * Ties the rows that an app has drawn in a plain form to the rows of its record. A tie holds whatever number the row's
- * names have by now, so no value follows its number into another row.
+ * Ties the rows that an app has drawn in a plain form to the rows of its record. A tie outlasts a change of the number in
+ * the row's names, so no value follows its number into another row.
  */
 import { plain } from '../../forms/dom.js'
 import { isIndex, isRows, type Path, place, valueAt } from '../paths.js'
