@@ -319,6 +319,9 @@ test('a number field stores no text that is no number, and rounds no long number
   await field(ann, 'count').selectText()
   await ann.keyboard.press('Backspace')
   await poll(stored).toMatchObject({ count: null })
+  await ann.keyboard.type('01067')
+  await poll(stored).toMatchObject({ count: '01067' })
+  await expect(field(ben, 'count')).toHaveValue('01067')
 })
 
 test("a form takes controls by their attribute `form`, also with names that hide the form's own members", async () => {
