@@ -19,7 +19,7 @@ const contacts = Array.from({ length: Number(query.get('rows')) }, (_, at) => ({
 }))
 const row = { values: { name: 'Acme', contacts }, version: 1 }
 const state = new ObservableValue<'present'>('present')
-const place = { user: 'ann', prefix: 'ann/', state, confirm: async (): Promise<boolean> => true, changed(): void {} }
+const place = { user: 'ann', prefix: 'ann/', state, confirm: async (): Promise<'yes'> => 'yes', changed(): void {} }
 const backend = { load: () => row, save: () => row }
 const records = createRecords(new Promise(() => {}), Promise.resolve(place), 'firm', backend, ofBrowser())
 const form = document.body.appendChild(document.createElement('form'))

@@ -21,6 +21,8 @@ export interface Opened {
   readonly door: Door | undefined
   /** Undefined without the option `login`. */
   readonly login?: PageLogin | undefined
+  /** Set beside `login`. Calls `enter` with the account's room, and with a new one whenever the account is back. */
+  readonly followRoom?: ((enter: (room: AnyRoom) => void, signal: AbortSignal) => void) | undefined
   /** Set while a first visit has not entered. The room has other facts afterwards, with its door. */
   readonly entering?: Promise<unknown>
   /** Leaves the room, and takes it off this browser. */
@@ -30,7 +32,7 @@ export interface Opened {
 const opened = /* @__PURE__ */ new WeakMap<EntryPeer, Opened>()
 
 /** For the promise of `openRoom` with `login`. Drafts and a logout do not wait for the room. */
-export const loginOpenings: WeakMap<object, Pick<Opened, 'forget'> & { readonly login: PageLogin }> =
+export const loginOpenings: WeakMap<object, Pick<Opened, 'forget' | 'followRoom'> & { readonly login: PageLogin }> =
   /* @__PURE__ */ new WeakMap()
 
 /** In a split build: by the promise of an `openRoom` that has waited for the later chunk, that of the chunk's own call. */

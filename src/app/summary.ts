@@ -18,6 +18,7 @@ export type Cause =
   | 'failed'
   | 'notLoggedIn'
   | 'loginChanged'
+  | 'idle'
   | 'actionWaits'
   | 'offline'
   | 'noServer'
@@ -194,6 +195,7 @@ function causeOf(
   if (login && room.error instanceof RemovedError)
     return login.standing.current === 'none' ? 'notLoggedIn' : 'loginChanged'
   if (room.error) return 'failed'
+  if (login && room.status === 'suspended') return 'idle'
   const isOffline = globalThis.navigator?.onLine === false
   // A waiting action would advise a person to go online, which she is.
   const isUnreachable = error instanceof MailboxError && error.reason === 'unreachable'

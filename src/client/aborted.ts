@@ -43,3 +43,10 @@ export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | unde
     promise.then(resolve, reject).finally(whenAborted(signal, () => reject(signal.reason)))
   })
 }
+
+/** `AbortSignal.timeout`, which the oldest promised browsers lack. */
+export function abortsAfter(ms: number): AbortSignal {
+  const timeout = new AbortController()
+  setTimeout(() => timeout.abort(), ms)
+  return timeout.signal
+}

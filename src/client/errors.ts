@@ -80,11 +80,12 @@ export class IncompatiblePeerError extends ComityError {
  *
  * - `unreachable`: no server answered.
  * - `origin`: the server does not accept pages of this origin.
- * - `server-full`, `room-full`, `address-full`: the server has reached its limit in all, for this
- *   room, or for the network address of this page.
+ * - `server-full`, `room-full`, `address-full`, `account-full`: the server has reached its limit in all, for this
+ *   room, for the network address of this page, or for its account.
  * - `version`: the server and this page have no common version of signaling.
  */
-export type SignalingReason = 'unreachable' | 'origin' | 'server-full' | 'room-full' | 'address-full' | 'version'
+export type SignalingReason =
+  'unreachable' | 'origin' | 'server-full' | 'room-full' | 'address-full' | 'account-full' | 'version'
 
 /**
  * After several attempts, no signaling server accepted this page, and no other tab is connected to

@@ -1,7 +1,9 @@
-/** The app's `load` and `save`, with a time limit and checked answers. */
+/** The app's `load`, `save` and `create`, with a time limit and checked answers. */
 import { typeOf } from '../client/arguments.js'
 import type { Clock } from '../shared/instant.js'
-import { malformed, RecordError, statusOf } from './errors.js'
+import { malformed, RecordError } from './errors.js'
+import { isMissing, readReason } from './failure.js'
+import { isId, newId } from './ids.js'
 import { Listeners } from './listeners.js'
 import { folded, unfolded } from './paths.js'
 import type { RecordId, RecordsOptions, RecordVersion, Versioned } from './types.js'
@@ -28,7 +30,7 @@ export class Backend {
     const order = ++this.#order
     const call = `load(${JSON.stringify(id)})`
     const answer = await this.#call(call, () => this.#options.load(id)).catch((error: unknown) => {
-      if ([404, 410].includes(statusOf(error) ?? 0)) return null
+      if (isMissing(error)) return null
       throw error
     })
     const record = answer === null ? null : checkAnswer(answer, call)
@@ -46,13 +48,21 @@ export class Backend {
     return record
   }
 
+  async create(values: Values): Promise<Loaded & { readonly id: RecordId }> {
+    const call = 'create()'
+    const answer = await this.#call(call, () => this.#options.create?.(unfolded(copyOf(values, call))))
+    const [record, { id }] = [checkAnswer(answer, call), Object(answer)]
+    if (!isId(id) || id === newId) throw malformed(`the answer of ${call}`, 'id', "the record's id", typeOf(id))
+    return { ...record, id }
+  }
+
   #call(call: string, run: () => unknown): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const late = (): void =>
         reject(new RecordError('timeout', `${call} has not answered within ${answerWithin / 1_000} s`))
       const timer = this.#clock.after(answerWithin, late)
       void (async () => run())()
-        .then(resolve, reject)
+        .then(resolve, (error: unknown) => readReason(error).then(() => reject(error)))
         .finally(() => timer.cancel())
     })
   }

@@ -69,7 +69,7 @@ export function drawIn(host: HTMLElement): Draw {
   }
 
   function buttonOf([label, action]: Line['buttons'][number]): HTMLElement {
-    const made = button(label, () => latest[1][action]())
+    const made = button(label, () => (action === 'reload' ? location.reload() : latest[1][action]()))
     made.disabled = action === 'discard' && drawnButtons !== ''
     if (made.disabled) setTimeout(() => made.removeAttribute('disabled'), discardAfter)
     return made

@@ -9,7 +9,13 @@ import type { Colleague, RecordVersion } from './types.js'
 const grace = 3_000
 
 /** All that passes through the room about a record, unless the option `live` is on. */
-export type News = { readonly key: string; readonly version?: RecordVersion; readonly isDeclined?: true }
+export type News = {
+  readonly key: string
+  /** Null if the record has changed to a version that the sender does not know. */
+  readonly version?: RecordVersion
+  readonly isDeleted?: true
+  readonly isDeclined?: true
+}
 
 export class Company {
   readonly changed: Listeners = new Listeners()
@@ -21,8 +27,8 @@ export class Company {
   isLive = false
   isConnected = true
   readonly #clock: Clock
-  /** The versions that this page has saved while the room was out of reach. */
-  readonly #untold = new Map<string, RecordVersion>()
+  /** The changes that this page has made while the room was out of reach. */
+  readonly #untold = new Map<string, News>()
   #room: AnyRoom | undefined
   #timer: Timer | undefined
 
@@ -38,11 +44,12 @@ export class Company {
     return /left|failed/.test(this.#room?.status ?? '') ? undefined : this.#room
   }
 
+  /** A login that is back brings a new room. */
   enter(room: AnyRoom, signal: AbortSignal): void {
     this.#room = room
     if (!this.room) return
     const view = room.locks.observe(this.prefix)
-    const review = (): void => this.#setLive(Boolean(this.room && view.current.isLive))
+    const review = (): unknown => this.#room === room && this.#setLive(Boolean(this.room && view.current.isLive))
     view.subscribe(review, { signal })
     room.observeStatus().subscribe(review, { signal })
     for (const source of [room.intents, room.members, observePeople(room)])
@@ -51,9 +58,9 @@ export class Company {
     this.changed.tell()
   }
 
-  tellSaved(key: string, version: RecordVersion): void {
-    if (this.isLive) this.tell({ key, version })
-    else this.#untold.set(key, version)
+  tellChanged(news: News): void {
+    if (this.isLive) this.tell(news)
+    else this.#untold.set(news.key, news)
   }
 
   /** A page that misses the news loads the record when the room is back. */
@@ -96,7 +103,7 @@ export class Company {
     if (isLive && !wasLive) {
       this.#timer?.cancel()
       this.isConnected = true
-      for (const [key, version] of this.#untold) this.tell({ key, version })
+      for (const news of this.#untold.values()) this.tell(news)
       this.#untold.clear()
       this.returned.tell()
     }

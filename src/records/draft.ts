@@ -1,7 +1,7 @@
 /** A person's unsaved changes of one record, and how the backend's answers change them. All functions are pure. */
 import { isIndex, type Path, shapeOf } from './paths.js'
 import { idOf } from './rows.js'
-import type { DraftState, FieldConflict, RecordId, RecordVersion } from './types.js'
+import type { DraftState, FieldConflict, RecordId, RecordVersion, Unconfirmed } from './types.js'
 import { differences, isAlike, mapFields, only, pick, type Values, without } from './values.js'
 import { applied, type Rules, walk } from './walk.js'
 
@@ -24,6 +24,10 @@ export interface Draft extends Kinds {
   readonly beside?: Values | undefined
   /** What goes to the backend, as of her press of Save. Later typing is not sent. */
   readonly due?: Values | undefined
+  /** The time of that press, or of her last answer, ms since 1970. */
+  readonly dueAt?: number | undefined
+  /** Why that save waits for her yes. */
+  readonly unconfirmed?: Unconfirmed | undefined
   /** What her form had then, in the fields that a resolver or the argument of `save` has changed. */
   readonly typed?: Values | undefined
   /** The requests that the backend may have applied. */
@@ -37,10 +41,28 @@ export interface Draft extends Kinds {
   /** Her fields with and without the rows that have left a plain form, which she may or may not have removed. */
   readonly withRows?: Values | undefined
   readonly withoutRows?: Values | undefined
-  readonly fault?: { readonly state: 'waiting' | 'login' | 'refused'; readonly message: string } | undefined
+  readonly fault?: Fault | undefined
+  /** Since when the backend has denied the record, ms since 1970. A proxy does that too, during a deploy. */
+  readonly missingAt?: number | undefined
+  /** True once that counts as a deletion. */
+  readonly isDeleted?: boolean | undefined
+  /** When a page last had the record for this draft, ms since 1970. */
+  readonly seenAt?: number | undefined
+  /** The path of the page on which she has changed it. */
+  readonly page?: string | undefined
   /** True for a stored draft whose secrets were left out. */
   readonly lacksSecrets?: boolean | undefined
 }
+
+export interface Fault {
+  readonly state: 'waiting' | 'login' | 'refused'
+  readonly message: string
+  /** No page tries again before that time, ms since 1970. */
+  readonly retryAt?: number | undefined
+}
+
+/** A save that has waited longer asks before it goes out, ms. */
+export const oldAfter = 24 * 3_600_000
 
 export interface Doubt {
   readonly reason: FieldConflict['reason']
@@ -79,6 +101,8 @@ export function questionsOf({ asked, earlier, withRows }: Draft): Values {
 
 export function stateOf(draft: Draft): DraftState {
   if (Object.keys(questionsOf(draft)).length > 0) return 'conflict'
+  if (draft.due && draft.isDeleted) return 'refused'
+  if (draft.due && draft.unconfirmed) return 'unconfirmed'
   return draft.fault?.state ?? (draft.due ? 'saving' : 'unsaved')
 }
 
@@ -142,6 +166,7 @@ export function combined(stored: Draft, early: Draft): Draft {
     base: { ...stored.base, ...only(early.base, since), ...only(stored.base, before) },
     values: { ...stored.values, ...pick(early.values, since) },
     due: (stored.due ?? early.due) && { ...stored.due, ...early.due },
+    dueAt: early.dueAt ?? stored.dueAt,
     typed: { ...stored.typed, ...early.typed },
     sent: [...(stored.sent ?? []), ...(early.sent ?? [])],
     earlier: { ...stored.earlier, ...pick(stored.values, twice) },
@@ -171,7 +196,7 @@ export function pressed(draft: Draft, fields: readonly string[], submitted: Subm
     if (isAlike(input, output)) delete typed[field]
     else typed[field] = input
   }
-  return { ...draft, due, typed, fault: undefined }
+  return { ...draft, due, typed, fault: undefined, unconfirmed: undefined }
 }
 
 /**

@@ -20,6 +20,7 @@ export type {
   RecordsOptions,
   RecordVersion,
   SaveOutcome,
+  Unconfirmed,
   Versioned,
 } from './types.js'
 export type { BannerWords } from './words.js'

@@ -4,6 +4,7 @@ import { type Observable, ObservableValue } from '../client/observable.js'
 import type { Company } from './company.js'
 import { stateOf } from './draft.js'
 import type { Drafts } from './drafts.js'
+import { isNewKey, newId } from './ids.js'
 import type { RecordActivity, RecordId, RecordList } from './types.js'
 
 /** An id from an address is a text, and the same id from a list a number. */
@@ -21,9 +22,11 @@ export function observeList(company: Company, drafts: Drafts, signal: AbortSigna
   const list = new ObservableValue<RecordList>(new ById())
   /** The page that has the lock of each record. */
   const holders = new Map<string, string>()
-  let isWatching = false
+  let watched: AnyRoom | undefined
 
   async function watch(room: AnyRoom): Promise<void> {
+    watched = room
+    holders.clear()
     const events = room.locks.watch(company.prefix)[Symbol.asyncIterator]()
     signal.addEventListener('abort', () => void events.return?.())
     for await (const { type, name, clientId } of { [Symbol.asyncIterator]: () => events }) {
@@ -37,13 +40,15 @@ export function observeList(company: Company, drafts: Drafts, signal: AbortSigna
   function update(): void {
     const { room, isConnected } = company
     // The watch ends with the room, and the list then has no editors.
-    if (room && !isWatching) watch(room).catch(() => {})
-    isWatching ||= Boolean(room)
+    if (room && room !== watched) watch(room).catch(() => {})
     const viewers = company.viewers()
     const next = new ById()
-    for (const key of new Set([...holders.keys(), ...viewers.keys(), ...drafts.keys()])) {
+    const hers = new Map(
+      drafts.areClosed ? [] : drafts.keys().map((key) => [isNewKey(key) ? newId : key, drafts.get(key)]),
+    )
+    for (const key of new Set([...holders.keys(), ...viewers.keys(), ...hers.keys()])) {
       const user = isConnected ? company.userAt(holders.get(key)) : undefined
-      const draft = drafts.get(key)
+      const draft = hers.get(key)
       const activity = {
         editor: user ? company.personOf(user) : null,
         viewers: company.peopleOf(viewers.get(key), user),

@@ -5,7 +5,7 @@ import { type Doubt, type Draft, isCount, isProse, type Kinds } from './draft.js
 import { isIndex, isRows, type Path } from './paths.js'
 import { idOf } from './rows.js'
 import { momentOf } from './spelling.js'
-import { isAlike, isGroup, only, type Values, without } from './values.js'
+import { differences, isAlike, isGroup, only, type Values, without } from './values.js'
 import { applied, type Rules, walk } from './walk.js'
 
 export { withoutApplied } from './lost-answer.js'
@@ -45,6 +45,19 @@ export function mergeDue(draft: Draft, saved: Values, skipsDropped: boolean): Me
     doubts: Object.fromEntries(doubts),
     hasDropped: fields.some(({ hasDropped }) => hasDropped),
   }
+}
+
+/** The draft whose questions have the record's present values. A question whose overlap has gone is over. */
+export function followed(draft: Draft, saved: Values): Draft {
+  const [asked, doubts] = [{ ...draft.asked }, { ...draft.doubts }]
+  for (const field of differences(asked, only(saved, Object.keys(asked)))) {
+    const { reason = 'overlap' } = doubts[field] ?? {}
+    const three = { base: draft.base[field], current: saved[field], unsaved: { ...draft.values, ...draft.due }[field] }
+    const doubt = reason === 'overlap' ? mergeField(three, field, draft, 'unsaved', false).doubt : doubts[field]
+    if (doubt) [asked[field], doubts[field]] = [saved[field] ?? null, doubt]
+    else for (const part of [asked, doubts]) delete part[field]
+  }
+  return { ...draft, asked, doubts }
 }
 
 /** The draft after her answer to the question about a field. In a text or a list, the changes that do not overlap stay. */

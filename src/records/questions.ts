@@ -1,5 +1,6 @@
 /** The banner's questions about fields that overlap. A page loads this with its first question. */
 import { button, element, fill } from '../app/bar/dom.js'
+import { inWords, nameInWords } from './in-words.js'
 import { addStyle } from './style.js'
 import type { FieldConflict, RecordActions } from './types.js'
 import type { BannerWords } from './words.js'
@@ -96,21 +97,5 @@ function labelOf(field: string, page: ParentNode): string {
   const label = controls.length > 1 ? control?.closest('fieldset')?.querySelector('legend') : control?.labels?.[0]
   // A label may contain its control, whose text is no part of it.
   const texts = [...(label?.childNodes ?? [])].map((node) => (node.contains(control) ? '' : node.textContent))
-  const words = field
-    .replace(/([a-z])([A-Z])/g, '$1 $2')
-    .replace(/[\][_#*.-]+/g, ' ')
-    .trim()
-    .toLowerCase()
-  return texts.join('').replace(/^\s+|[\s*:]+$/g, '') || words.charAt(0).toUpperCase() + words.slice(1)
-}
-
-/** A list of objects has a line for each. Their ids mean nothing to a person. */
-function inWords(value: unknown): string {
-  if (typeof value === 'boolean') return value ? 'Yes' : 'No'
-  if (value instanceof Date) return value.toLocaleString()
-  if (typeof value !== 'object' || value === null) return `${value ?? ''}` || '(empty)'
-  const entries = Object.entries(value).filter(([, one]) => one !== null && one !== '')
-  const parts = entries.filter(([name]) => name !== 'id' || entries.length === 1).map(([, one]) => one)
-  const hasRows = Array.isArray(value) && parts.some((one) => typeof one === 'object')
-  return parts.map(inWords).join(hasRows ? '\n' : ', ') || '(empty)'
+  return texts.join('').replace(/^\s+|[\s*:]+$/g, '') || nameInWords(field)
 }

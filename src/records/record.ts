@@ -1,5 +1,6 @@
 /** One record in one form. It keeps the form, the draft and the lock in step. */
 import type { AnyRoom } from '../app/any-room.js'
+import type { DraftState } from '../app/drafts.js'
 import { typeOf } from '../client/arguments.js'
 import { ObservableValue, report } from '../client/observable.js'
 import type { Timer } from '../shared/instant.js'
@@ -8,9 +9,13 @@ import type { Company } from './company.js'
 import { conflictsOf } from './conflicts.js'
 import { type Draft, joinKinds, mapParts, pressed, refreshed, stateOf, touchedIn } from './draft.js'
 import type { Drafts } from './drafts.js'
-import { asError, isPassing, RecordError } from './errors.js'
+import { RecordError } from './errors.js'
+import { asError, isPassing, retryAfterOf } from './failure.js'
 import type { Change } from './form/judge.js'
 import { ShownForm } from './form/shown-form.js'
+import { outputOfNew } from './form/submits.js'
+import { newId } from './ids.js'
+import type { NewDrafts } from './new-drafts.js'
 import { withoutSecrets, withSecretsOf } from './secrets.js'
 import type { Sender } from './sender.js'
 import { datesIn } from './spelling.js'
@@ -25,6 +30,7 @@ import { applied } from './walk.js'
 export interface Parts {
   readonly backend: Backend
   readonly drafts: Drafts
+  readonly newDrafts: NewDrafts
   readonly sender: Sender
   readonly company: Company
   readonly surroundings: Surroundings
@@ -37,14 +43,22 @@ export interface Parts {
 const uses = /* @__PURE__ */ new WeakMap<object, { readonly record: FormRecord; readonly blank: Values }>()
 
 export class FormRecord extends ObservableValue<RecordState> implements OpenRecord {
-  readonly #id: RecordId
-  readonly #key: string
   readonly #parts: Parts
   readonly #end = new AbortController()
   readonly #form: ShownForm
-  readonly #turn: Turn
+  /** The form's values before its first record. */
+  readonly #blank: Values
+  /** The path of the page that shows the record. */
+  #page: string | undefined
+  #id: RecordId
+  /** The key of its draft. That of a new record changes, and `#keyed` aborts then. */
+  #key!: string
+  #keyed = new AbortController()
+  #turn!: Turn
+  #room: AnyRoom | undefined
+  /** The state of the drafts at the last look. Undefined until the person is known. */
+  #login: DraftState | undefined
   #typing: Typing | undefined
-  #hasRoom = false
   /** The backend's last record. Until it has loaded, the base of the draft stands in for its values. */
   #saved: Loaded | undefined
   #status: RecordState['status'] = 'loading'
@@ -57,56 +71,79 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
   #failures = 0
   #hasDraft = false
   /** How the last draft has ended, until her next change. */
-  #ending: 'saved' | 'discarded' | undefined
+  #ending: 'saved' | 'discarded' | 'goneOut' | undefined
+  /** What the last save has rejected with, while the state shows it. */
+  #refusal: unknown
 
   constructor(id: RecordId, form: object, parts: Parts) {
     // The last step of this constructor sets the first state.
     super({} as RecordState)
     const { backend, drafts, sender, company, surroundings } = parts
     const { signal } = this.#end
-    const key = `${id}`
     this.#id = id
-    this.#key = key
     this.#parts = parts
+    this.#page = globalThis.location && location.pathname + location.search + location.hash
     const before = uses.get(form)
     before?.record.close()
     this.#form = new ShownForm(
       form,
-      { changed: () => this.#take(), discard: this.discard, outdated: this.#load },
+      { changed: () => this.#take(), discard: this.discard, outdated: this.#load, filled: this.#prefill },
       signal,
     )
-    uses.set(form, { record: this, blank: before?.blank ?? this.#form.read() })
+    this.#blank = before?.blank ?? this.#form.read()
+    uses.set(form, { record: this, blank: this.#blank })
     if (before) this.#form.clear(before.blank)
-    this.#turn = new Turn(
-      key,
-      company,
-      surroundings.clock,
-      { changed: () => this.#show(), passed: () => this.#passed() },
-      signal,
-    )
+    if (this.#isNew) this.#status = 'ready'
+    if (this.#isNew) this.#saved = { values: this.#blank, version: null }
+    this.#useKey(this.#isNew ? parts.newDrafts.make() : `${id}`)
 
-    backend.answered.add((one, record, order) => one === key && this.#hear(record, order), signal)
+    backend.answered.add((one, record, order) => one === this.#key && this.#hear(record, order), signal)
     sender.saved.add((one) => {
-      if (one === key) this.#ending = 'saved'
+      if (one === this.#key && this.#ending !== 'goneOut') this.#ending = 'saved'
     }, signal)
+    sender.created.add((one, record) => one === this.#key && this.#become(record), signal)
     drafts.changed.add((isOfOtherTab) => this.#followDraft(isOfOtherTab), signal)
     company.changed.add(() => this.#enter(), signal)
     company.returned.add(this.#load, signal)
-    company.heard.add(({ key: one, version }) => {
-      if (one === key && version !== undefined && (version === null || version !== this.#saved?.version)) this.#load()
+    company.heard.add(({ key, version }) => {
+      if (key === this.#key && version !== undefined && (version === null || version !== this.#saved?.version))
+        this.#load()
     }, signal)
     whenWoken(surroundings, this.#load, signal)
+    surroundings.events?.addEventListener('unhandledrejection', this.#hush, { signal, capture: true })
     parts.signal.addEventListener('abort', this.close, { signal })
+    signal.addEventListener('abort', () => this.#keyed.abort())
     this.#load()
     this.#enter()
     this.#followDraft(false)
   }
 
   /** `event`: React Hook Form's `handleSubmit` passes it with its resolver's values. */
-  readonly save = (async (given?: object, event?: unknown): Promise<SaveOutcome> => {
-    const { drafts, sender, signal } = this.#parts
+  readonly save = (async (given?: object, event?: unknown): Promise<SaveOutcome | 'refused'> => {
+    try {
+      return await this.#save(given, 'preventDefault' in Object(event))
+    } catch (error) {
+      const shown = this.current.error
+      if (this.#end.signal.aborted || ![shown, shown?.cause].includes(error)) throw error
+      // React would replace the form by an error boundary.
+      if (given instanceof FormData) return 'refused'
+      this.#refusal = error
+      throw error
+    }
+  }) as OpenRecord['save']
+
+  /** `handleSubmit(record.save)` is a handler that nothing awaits, and the banner shows its refusal. */
+  readonly #hush = (event: Event): void => {
+    if (!this.#refusal || (event as PromiseRejectionEvent).reason !== this.#refusal) return
+    event.preventDefault()
+    event.stopImmediatePropagation()
+  }
+
+  async #save(given: object | undefined, isResolved: boolean): Promise<SaveOutcome> {
+    const { sender, signal } = this.#parts
     const form = this.#form
     if (signal.aborted) throw new TypeError('records: expected open ones, but close() was called')
+    this.#refuseIfClosed()
     if (!this.#saved)
       throw (
         this.#loadError ??
@@ -119,29 +156,51 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     const press = form.submits.takePress(isGroup(given))
     const { base, input } = press
     if (isOpen) this.#prepare()
-    const making = isGroup(given) ? form.submits.outputOf(press, given, 'preventDefault' in Object(event)) : input
+    const outputOf = this.#isNew ? outputOfNew : form.submits.outputOf.bind(form.submits)
+    const making = isGroup(given) ? outputOf(press, given, isResolved) : input
     const output = making instanceof Promise ? await making : making
+    this.#refuseIfClosed()
 
     const stored = this.#draft()
     // Another form may have gone on with the draft since this one has closed.
     const hers = (stored ? touchedIn(stored) : []).filter((field) => isOpen || !isAlike(base[field], input[field]))
-    const fields = [...new Set([...hers, ...differences(input, output)])]
+    const fields = this.#isNew ? Object.keys(output) : [...new Set([...hers, ...differences(input, output)])]
     const draft =
       fields.length > 0 && pressed(stored ?? this.#newDraft(this.#saved.values), fields, { base, input, output })
     if (!draft && this.#status === 'deleted') throw new RecordError('deleted', 'This record was deleted.')
     this.#ending = draft ? undefined : 'saved'
-    if (draft) drafts.set(this.#key, draft)
-    else this.#turn.release()
-    const outcome = draft ? await sender.send(this.#key) : 'saved'
+    if (!draft) this.#turn.release()
+    if (!draft) return 'saved'
+    const [sent] = await Promise.allSettled([sender.send(this.#key, { ...draft, page: this.#page ?? draft.page })])
     // A discard can come during that wait.
-    return (this.#ending as string) === 'discarded' ? 'discarded' : outcome
-  }) as OpenRecord['save']
+    if ((this.#ending as string) === 'discarded') return 'discarded'
+    if (sent.status === 'rejected') throw sent.reason
+    return sent.value
+  }
+
+  #refuseIfClosed(): void {
+    const { state, areClosed } = this.#parts.drafts
+    if (areClosed)
+      throw new RecordError('login', state === 'other' ? 'Another account has logged in.' : 'You have logged out.')
+  }
+
+  readonly send = async (): Promise<void> => {
+    if (!this.#parts.drafts.areClosed) await this.#parts.sender.confirm(this.#key)
+  }
 
   readonly discard = (): void => {
-    if (this.#end.signal.aborted) return
+    const { drafts, newDrafts, sender } = this.#parts
+    if (this.#end.signal.aborted || drafts.areClosed) return
     this.#take()
-    this.#ending = 'discarded'
-    this.#parts.drafts.set(this.#key, undefined)
+    const [key, hasGone] = [this.#key, sender.isOut(this.#key)]
+    this.#ending = hasGone ? 'goneOut' : 'discarded'
+    drafts.set(key, undefined)
+    // Her next typing is another record.
+    if (this.#isNew) this.#useKey(newDrafts.make())
+    void hasGone?.then((mayHavePassed) => {
+      if (!mayHavePassed && this.#ending === 'goneOut') this.#ending = 'discarded'
+      this.#show()
+    })
     if (this.#formError && this.#saved) this.#form.clear(this.#saved.values)
     this.#form.settle(true)
     this.#formError = undefined
@@ -161,7 +220,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     if (keep === 'both' && this.current.conflicts.some((one) => one.field === field && !one.mayKeepBoth))
       throw new TypeError(`keep: expected 'mine' or 'theirs', since ${field} is no long text`)
     this.#take()
-    await this.#parts.sender.answer(this.#key, field, side)
+    if (!this.#parts.drafts.areClosed) await this.#parts.sender.answer(this.#key, field, side)
   }
 
   readonly close = (): void => {
@@ -172,16 +231,63 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     this.end()
   }
 
+  get #isNew(): boolean {
+    return this.#id === newId
+  }
+
+  /** `keyed` has the claim of a new record's draft, if the caller has got one. */
+  #useKey(key: string, keyed?: AbortController): void {
+    const { company, drafts, newDrafts, surroundings } = this.#parts
+    this.#keyed.abort()
+    this.#keyed = keyed ?? new AbortController()
+    const { signal } = this.#keyed
+    const listener = { changed: (): unknown => signal.aborted || this.#show(), passed: () => this.#passed() }
+    this.#key = key
+    this.#turn = new Turn(key, company, surroundings.clock, listener, signal)
+    if (this.#isNew && !keyed) void newDrafts.claim(key, signal)
+    if (this.#login) drafts.noteShown(key, signal)
+  }
+
+  /** A blank form goes on with a new record that she has left in an earlier page. */
+  async #resume(): Promise<void> {
+    const keyed = new AbortController()
+    const key = await this.#parts.newDrafts.resume(keyed.signal)
+    this.#take()
+    if (!key || !this.#isNew || this.#draft() || this.#end.signal.aborted) return keyed.abort()
+    this.#useKey(key, keyed)
+    this.#followDraft(false)
+  }
+
+  /** The backend has made the new record, and the form is that record's from now on. */
+  #become({ id, ...record }: Loaded & { readonly id: RecordId }): void {
+    this.#id = id
+    this.#saved = record
+    this.#page = undefined
+    this.#ending = 'saved'
+    this.#useKey(`${id}`)
+    this.#hasDraft = false
+    this.#enter()
+  }
+
+  /** What the app puts into the form of a new record are its first values. */
+  readonly #prefill = (values: Values): void => {
+    if (!this.#isNew) return
+    this.#saved = { values: { ...this.#saved?.values, ...values }, version: null }
+    queueMicrotask(() => this.#show())
+  }
+
   /** The stored draft, with the newest values in the fields that she has not touched. */
   #draft(): Draft | undefined {
-    const draft = this.#parts.drafts.get(this.#key)
+    const { drafts } = this.#parts
+    const draft = drafts.areClosed ? undefined : drafts.get(this.#key)
     if (draft) this.#saved ??= { values: draft.base, version: null }
     const saved = this.#saved?.values
     return draft && saved && refreshed(this.#status === 'ready' ? withSecretsOf(saved, draft) : draft, saved)
   }
 
   #newDraft(base: Values): Draft {
-    return { id: this.#id, base, values: base, ...this.#form.kinds }
+    this.#parts.sender.noteBegun(this.#key)
+    return { id: this.#id, seenAt: this.#parts.surroundings.clock.now().wall, base, values: base, ...this.#form.kinds }
   }
 
   /** Puts her newest change into the draft. */
@@ -202,7 +308,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
 
   #change({ from, to }: Change): void {
     const saved = this.#saved?.values
-    if (!saved) return
+    if (!saved || this.#parts.drafts.areClosed) return
     const draft = this.#draft() ?? this.#newDraft(saved)
     const fields = differences(from, to)
     // Her other tab may have changed such a field just now.
@@ -210,7 +316,8 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     const values = isShown ? { ...draft.values, ...only(to, fields) } : applied(draft.values, from, to)
     const beside = Object.keys(datesIn(only(to, fields))).length > 0 ? datesIn(draft.base) : draft.beside
     this.#ending = undefined
-    this.#parts.drafts.set(this.#key, { ...draft, ...joinKinds(draft, this.#form.kinds), values, beside })
+    const page = this.#page ?? draft.page
+    this.#parts.drafts.set(this.#key, { ...draft, ...joinKinds(draft, this.#form.kinds), values, beside, page })
     if (this.#hasDraft) this.#turn.want()
   }
 
@@ -236,7 +343,24 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     })
   }
 
+  /** An answer that the backend has given to another account says nothing about her record. */
+  #followLogin(): void {
+    const { drafts } = this.#parts
+    const [before, now] = [this.#login, drafts.place?.state.current]
+    if (now === before) return
+    this.#login = now
+    if (!before) drafts.noteShown(this.#key, this.#keyed.signal)
+    if (drafts.areClosed) {
+      this.#ending = this.#loadError = this.#formError = this.#unparsed = undefined
+      if (this.#isNew) return
+      this.#saved = undefined
+      this.#status = 'loading'
+    } else if (!before && this.#isNew) void this.#resume()
+    else if (before && now === 'present') this.#load()
+  }
+
   #followDraft(isOfOtherTab: boolean): void {
+    this.#followLogin()
     const hadDraft = this.#hasDraft
     this.#hasDraft = Boolean(this.#draft())
     if (this.#hasDraft && !hadDraft && !isOfOtherTab) this.#turn.want()
@@ -251,8 +375,8 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
 
   #enter(): void {
     const { room } = this.#parts.company
-    if (!room || this.#hasRoom) return
-    this.#hasRoom = true
+    if (!room || room === this.#room || this.#isNew) return
+    this.#room = room
     this.#join(room, this.#parts.company.prefix + this.#key, this.#end.signal)
   }
 
@@ -279,14 +403,16 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
   }
 
   readonly #load = (): void => {
-    const { backend, surroundings } = this.#parts
+    const { backend, drafts, surroundings } = this.#parts
     const order = this.#order
-    if (this.#end.signal.aborted) return
+    if (this.#end.signal.aborted || this.#isNew || drafts.areClosed) return
     this.#retry?.cancel()
     backend.load(this.#id).catch((error: unknown) => {
-      if (this.#end.signal.aborted || order !== this.#order) return
+      if (this.#end.signal.aborted || order !== this.#order || drafts.areClosed) return
       this.#retry?.cancel()
-      if (isPassing(error)) this.#retry = surroundings.clock.after(pauseAfter(this.#failures++), this.#load)
+      const { clock } = surroundings
+      const pause = Math.max(pauseAfter(this.#failures++), retryAfterOf(error, clock.now().wall))
+      if (isPassing(error)) this.#retry = clock.after(pause, this.#load)
       if (this.#status === 'loading') this.#status = 'failed'
       if (this.#status === 'failed') this.#loadError = asError(error)
       this.#show()
@@ -294,6 +420,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
   }
 
   #hear(record: Loaded | null, order: number): void {
+    if (this.#parts.drafts.areClosed) return
     // Only another load can tell which of two answers is newer.
     if (order < this.#order)
       return void (record?.version !== this.#saved?.version && this.#status === 'ready' && this.#load())
@@ -305,6 +432,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     this.#loadError = undefined
     this.#status = record ? 'ready' : 'deleted'
     this.#saved = record ?? this.#saved
+    if (record) void this.#parts.sender.follow(this.#key, record)
     this.#show()
   }
 
@@ -313,7 +441,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     const valuesOf = (one: Draft | undefined): Values =>
       one?.values ?? { ...this.#saved?.values, ...this.#typing?.of(this.#turn.holder) }
     let draft = this.#draft()
-    if (this.#form.isBehind(valuesOf(draft))) {
+    if (!this.#parts.drafts.areClosed && this.#form.isBehind(valuesOf(draft))) {
       this.#take()
       draft = this.#draft()
     }
@@ -321,7 +449,8 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     const state = this.#stateOf(draft)
     if (state.editor && this.#ending === 'saved') this.#ending = undefined
     try {
-      if (saved) this.#form.show(valuesOf(draft), draft?.base ?? saved)
+      if (this.#parts.drafts.areClosed) this.#form.hide(this.#blank)
+      else if (saved) this.#form.show(valuesOf(draft), draft?.base ?? saved)
       this.#form.setReadOnly(!state.mayEdit)
     } catch (error) {
       // The app's form has thrown, which is no failure of the backend or the room.
@@ -333,13 +462,19 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
   }
 
   #stateOf(draft: Draft | undefined): RecordState {
-    const { company, drafts, sender, mayTakeOver } = this.#parts
+    const { company, drafts, newDrafts, sender, mayTakeOver } = this.#parts
     const { editor, hasLock, asker, isAsking, notice } = this.#turn
+    const closed = drafts.areClosed && (drafts.state === 'other' ? 'otherAccount' : 'loggedOut')
+    const mayExist = this.#status === 'deleted' && draft?.fault && draft.due && !draft.isDeleted
+    const ending = this.#ending === 'discarded' || draft ? undefined : this.#ending
+    const state = draft ? stateOf(draft) : null
     return {
-      status: this.#status,
-      mayEdit: !editor && Boolean(draft || (this.#saved && this.#status !== 'deleted')),
-      draft: draft ? stateOf(draft) : null,
-      isStored: drafts.isStored(this.#key),
+      id: this.#id,
+      status: closed || (mayExist ? 'ready' : this.#status),
+      mayEdit: !closed && !editor && Boolean(draft || (this.#saved && this.#status !== 'deleted')),
+      draft: state,
+      unconfirmed: (state === 'unconfirmed' && draft?.unconfirmed) || null,
+      isStored: Boolean(closed) || drafts.isStored(this.#key),
       hasLock,
       isConnected: company.isConnected,
       editor,
@@ -347,7 +482,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
       asker,
       isAsking,
       mayTakeOver: Boolean(editor && (mayTakeOver || editor.isSelf)),
-      notice: editor ? notice : !draft && this.#ending === 'saved' ? 'saved' : null,
+      notice: editor ? notice : (ending ?? (this.#isNew && !draft && newDrafts.areWaiting ? 'earlierWaits' : null)),
       conflicts: draft ? conflictsOf(draft) : [],
       error:
         this.#formError ?? this.#unparsed ?? (draft && sender.errorOf(this.#key, draft)) ?? this.#loadError ?? null,

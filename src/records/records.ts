@@ -1,6 +1,8 @@
 /** `recordsOf`: checks its arguments, and joins the parts that all records of a kind share. */
 import type { AnyRoom } from '../app/any-room.js'
+import { replayJournal } from '../app/draft-journal.js'
 import { type DraftPlace, draftPlaceOf } from '../app/drafts.js'
+import { openedOf } from '../app/facts.js'
 import { checkObject, typeOf } from '../client/arguments.js'
 import { ComityError } from '../client/comity-error.js'
 import { findPeer, peerOf } from '../client/entry-peer.js'
@@ -8,17 +10,17 @@ import { optionsOf } from '../client/ignored-options.js'
 import { type Observable, report } from '../client/observable.js'
 import type { Room } from '../client/room.js'
 import { Backend } from './backend.js'
-import { Company } from './company.js'
+import { Company, type News } from './company.js'
+import { Deletions } from './deletions.js'
 import { Drafts } from './drafts.js'
+import { checkId, newId } from './ids.js'
 import { observeList } from './list.js'
+import { NewDrafts } from './new-drafts.js'
 import { FormRecord } from './record.js'
 import { Sender } from './sender.js'
 import { ofBrowser, type Surroundings } from './surroundings.js'
 import type { RecordId, RecordList, Records, RecordsOptions, RecordVersion } from './types.js'
 import type { Values } from './values.js'
-
-/** The longest id, code units. With the longest kind it fits into a channel's name. */
-const idMax = 200
 
 /**
  * The records of one kind in the app's own backend, such as `'customer'`. The backend decides each save by its version.
@@ -40,17 +42,19 @@ export function recordsOf<
     throw new TypeError(`room: expected the result of openRoom(), got ${typeOf(room)}`)
   if (typeof kind !== 'string' || !/^[\w-]{1,32}$/.test(kind))
     throw new TypeError('kind: expected 1 to 32 letters, digits, _ or -')
-  const given = optionsOf(checkObject(options, 'options'), 'recordsOf()', 'load, save, takeOver, live')
+  const given = optionsOf(checkObject(options, 'options'), 'recordsOf()', 'load, save, create, takeOver, live')
   for (const [name, type] of Object.entries({
     load: 'function',
     save: 'function',
+    create: 'function',
     takeOver: 'boolean',
     live: 'boolean',
   }))
-    if (typeof given[name] !== type && (type === 'function' || given[name] !== undefined))
+    if (typeof given[name] !== type && (name === 'load' || name === 'save' || given[name] !== undefined))
       throw new TypeError(`options.${name}: expected a ${type}, got ${typeOf(given[name])}`)
   const coming = room as AnyRoom | PromiseLike<AnyRoom>
-  return createRecords(coming, draftPlaceOf(coming), kind, options as never, ofBrowser()) as Records<V, I>
+  const place = Promise.all([draftPlaceOf(coming), replayJournal()]).then(([found]) => found)
+  return createRecords(coming, place, kind, options as never, ofBrowser()) as Records<V, I>
 }
 
 /** `recordsOf` with checked arguments. */
@@ -65,30 +69,43 @@ export function createRecords(
   const { signal } = end
   const backend = new Backend(options, surroundings.clock)
   const drafts = new Drafts(kind, surroundings, signal)
-  const sender = new Sender(kind, backend, drafts, surroundings, signal)
+  const newDrafts = new NewDrafts(drafts, surroundings)
+  const sender = new Sender(kind, { backend, drafts, newDrafts, surroundings, signal })
   const company = new Company(kind, surroundings.clock, signal)
+  const deletions = new Deletions(backend, drafts, surroundings, signal)
   const { takeOver: mayTakeOver = true, live: sharesTyping = false } = options
-  const parts = { backend, drafts, sender, company, surroundings, mayTakeOver, sharesTyping, signal }
+  const parts = { backend, drafts, newDrafts, sender, company, surroundings, mayTakeOver, sharesTyping, signal }
   let list: Observable<RecordList> | undefined
 
   function settleIn(found: DraftPlace): void {
     if (signal.aborted) return
     drafts.moveTo(found, signal)
-    found.state.subscribe((state) => state === 'present' && sender.sendDue(), { signal })
+    found.state.subscribe(sender.sendDue, { signal })
+    found.state.subscribe(deletions.look, { signal })
+    found.login?.followRoom(enter, signal)
+  }
+
+  /** The room does not give a page its own news. */
+  function tell(news: News): void {
+    company.tellChanged(news)
+    company.heard.tell(news, '')
   }
 
   function enter(found: AnyRoom): void {
-    peerOf(found)
     if (!signal.aborted) company.enter(found, signal)
   }
 
-  sender.saved.add((key, version) => company.tellSaved(key, version), signal)
+  sender.saved.add((key, version) => company.tellChanged({ key, version }), signal)
+  company.heard.add(({ key, isDeleted }) => isDeleted && deletions.hear(key), signal)
   company.returned.add(sender.sendDue, signal)
   // The room's promise has the same failure.
   place.then(settleIn, () => {})
   // The bar tells of a room that has failed, and the forms go on. A wrong argument is the app's fault.
   Promise.resolve(room)
-    .then(enter)
+    .then((found) => {
+      peerOf(found)
+      if (!openedOf(found)?.login) enter(found)
+    })
     .catch(
       (error: unknown) =>
         error instanceof ComityError || !surroundings.events || Object(error).name === 'AbortError' || report(error),
@@ -97,16 +114,19 @@ export function createRecords(
   return {
     open(id, form: object) {
       if (signal.aborted) throw new TypeError('records: expected open ones, but close() was called')
-      return new FormRecord(checkId(id), form, parts)
+      if (id === newId && !options.create)
+        throw new TypeError(`options.create: expected a function, since the id '${newId}' stands for a new record`)
+      const record = new FormRecord(checkId(id), form, parts)
+      drafts.place?.login?.resume()
+      return record
+    },
+    changed: (id) => tell({ key: `${checkId(id)}`, version: null }),
+    deleted(id) {
+      const key = `${checkId(id)}`
+      if (!drafts.areClosed) drafts.set(key, undefined)
+      tell({ key, version: null, isDeleted: true })
     },
     observe: () => (list ??= observeList(company, drafts, signal)),
     close: () => end.abort(),
   }
-}
-
-function checkId(id: unknown): RecordId {
-  if (typeof id !== 'string' && typeof id !== 'number')
-    throw new TypeError(`id: expected a string or a number, got ${typeOf(id)}`)
-  if (typeof id === 'number' ? Number.isSafeInteger(id) : id.length > 0 && id.length <= idMax) return id
-  throw new RangeError(`id: expected a whole number or 1 to ${idMax} code units`)
 }

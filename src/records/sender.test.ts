@@ -204,32 +204,6 @@ it('sends nothing after a discard that comes before the request', async () => {
   expect([await done(saving), database.writes]).toEqual(['discarded', []])
 })
 
-it('sends no stored save while another account has the browser, and shows that account no draft', async () => {
-  const { ann, database, setOffline, desk, pass, sent } = await alone()
-  setOffline('ann', true)
-  ann.type({ phone: '222' })
-  await ann.save()
-  ann.login.set('ended')
-  setOffline('ann', false)
-  const ben = await desk('ben', { browser: 'ann' })
-  await pass(5_000)
-  expect([database.writes, ben.form.values, ann.record.current.draft]).toEqual([[], acme, 'login'])
-  ann.login.set('present')
-  await pass(200)
-  await sent()
-  expect(database.values['phone']).toBe('222')
-})
-
-it('stores nothing after a logout', async () => {
-  const { ann } = await alone()
-  ann.type({ phone: '222' })
-  ann.texts.clear()
-  ann.login.set('forgotten')
-  expect(ann.form.values).toEqual(acme)
-  ann.type({ phone: '333' })
-  expect(ann.texts.size).toBe(0)
-})
-
 it('loads, edits and saves without a room', async () => {
   const { tab, until, database } = await planOffice()
   const { open, events } = await tab('ann', { late: new Promise(() => {}) })

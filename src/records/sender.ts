@@ -1,235 +1,274 @@
 /** Sends the saves that are due, also those of closed tabs and of records that no form shows. */
-import { chunk } from '../bridge/chunk.js'
+import { unlessAborted } from '../client/aborted.js'
 import type { Timer } from '../shared/instant.js'
 import type { Side } from '../shared/three-text.js'
 import type { Backend, Loaded } from './backend.js'
-import { type Attempt, type Draft, landed, questionsOf, stateOf } from './draft.js'
+import { Clearance } from './clearance.js'
+import { type Draft, type Fault, oldAfter, questionsOf, stateOf } from './draft.js'
 import type { Drafts } from './drafts.js'
-import { asError, isPassing, RecordError, statusOf } from './errors.js'
-import { Listeners } from './listeners.js'
-import { storedOf, withSecretsOf } from './secrets.js'
-import { datesIn } from './spelling.js'
+import { RecordError } from './errors.js'
+import { asError, isPassing, reasonOf, retryAfterOf, statusOf } from './failure.js'
+import { isNewKey } from './ids.js'
+import type { NewDrafts } from './new-drafts.js'
+import { deleted, isDeletion, loadMerge, Rounds, type Stale } from './rounds.js'
 import { pauseAfter, type Surroundings, whenWoken } from './surroundings.js'
-import type { RecordVersion } from './types.js'
-import { differences, encode, isAlike, only, pick } from './values.js'
+import type { SaveOutcome, Unconfirmed } from './types.js'
+import { isAlike, only } from './values.js'
 
 /** The most rounds of loading and saving in a row. A record that changes faster than that is tried again later. */
 const roundsMax = 8
 
-const loadMerge = /* @__PURE__ */ chunk('the code that merges', 'mergeDue', () => import('./merge.js'))
-
-type Outcome = 'saved' | 'waiting' | 'conflict'
+interface Parts {
+  readonly backend: Backend
+  readonly drafts: Drafts
+  readonly newDrafts: NewDrafts
+  readonly surroundings: Surroundings
+  readonly signal: AbortSignal
+}
 
 export class Sender {
-  /** The backend has a change that this page has sent, or has found there. */
-  readonly saved: Listeners<[key: string, version: RecordVersion]> = new Listeners()
+  readonly saved: Rounds['saved']
+  readonly created: Rounds['created']
   readonly #kind: string
-  readonly #backend: Backend
+  readonly #parts: Parts
   readonly #drafts: Drafts
-  readonly #surroundings: Surroundings
-  readonly #signal: AbortSignal
+  readonly #clearance: Clearance
+  readonly #rounds: Rounds
   /** The last failure of each record in this page. Its draft has only the message. */
   readonly #errors = new Map<string, Error>()
+  /** For the key of each new record that this page has made, that of the record. */
+  readonly #made = new Map<string, string>()
   readonly #underWay = new Set<string>()
   #timer: Timer | undefined
   #failures = 0
 
-  constructor(kind: string, backend: Backend, drafts: Drafts, surroundings: Surroundings, signal: AbortSignal) {
+  constructor(kind: string, parts: Parts) {
+    const { backend, drafts, surroundings, signal } = parts
     this.#kind = kind
-    this.#backend = backend
+    this.#parts = parts
     this.#drafts = drafts
-    this.#surroundings = surroundings
-    this.#signal = signal
+    this.#clearance = new Clearance(drafts, surroundings, signal)
+    this.#rounds = new Rounds(backend, drafts, this.#clearance)
+    this.saved = this.#rounds.saved
+    this.created = this.#rounds.created
+    this.created.add((key, { id }) => this.#made.set(key, `${id}`), signal)
     drafts.changed.add(() => this.#plan(), signal)
     whenWoken(surroundings, this.sendDue, signal)
     signal.addEventListener('abort', () => this.#timer?.cancel())
   }
 
-  /** Call it when the backend may have come back. */
+  /** Call it when the backend may have come back, or the login has changed. */
   readonly sendDue = (): void => {
     this.#failures = 0
     this.#sendDue()
   }
 
-  /** Sends what is due of one record, after the person's press. Rejects if the save is refused. */
-  send(key: string): Promise<Outcome> {
-    return this.#send(key, this.#drafts.place?.state.current !== 'present')
+  /** She has begun a draft in this page. */
+  noteBegun(key: string): void {
+    this.#clearance.noteBegun(key)
+  }
+
+  /** Undefined unless a write is under way. It resolves with false if the backend refuses that write. */
+  isOut(key: string): Promise<boolean> | undefined {
+    return this.#rounds.out.get(key)
+  }
+
+  /** Stores and sends the draft of her press. Rejects if the save is refused. It promises only a save that is on the disk. */
+  async send(key: string, draft: Draft): Promise<SaveOutcome> {
+    const { drafts, signal } = this.#parts
+    const over = new AbortController()
+    let [isSaved, changed] = [false, (): void => {}]
+    for (const news of [this.saved, this.created])
+      news.add((one: string) => {
+        isSaved ||= one === key
+      }, over.signal)
+    drafts.changed.add(() => changed(), over.signal)
+    drafts.set(key, { ...draft, dueAt: this.#now, missingAt: undefined, isDeleted: undefined })
+    this.#clearance.notePressed(key)
+    try {
+      const first = await this.#send(key)
+      if (first !== 'waiting') return first
+      for (;;) {
+        const next = new Promise<void>((resolve) => {
+          changed = resolve
+        })
+        const isStored = await drafts.flush(key)
+        const outcome = this.#outcomeOf(key)
+        if (outcome) return outcome === 'saved' && !isSaved ? 'discarded' : outcome
+        if (isStored) return 'waiting'
+        await unlessAborted(next, signal)
+      }
+    } finally {
+      over.abort()
+    }
   }
 
   /** Settles the question about a field, and goes on with the save. The draft tells of its failure. */
   async answer(key: string, field: string, side: Side): Promise<void> {
     const { answered } = await loadMerge()
-    this.#drafts.update(key, (draft) => (field in questionsOf(draft) ? answered(draft, field, side) : draft))
-    await this.send(key).catch(() => {})
+    this.#drafts.update(key, (draft) =>
+      field in questionsOf(draft) ? { ...answered(draft, field, side), dueAt: this.#now } : draft,
+    )
+    await this.#send(key).catch(() => {})
+  }
+
+  /** Her yes to a save that is unconfirmed. The draft tells of its failure. */
+  async confirm(key: string): Promise<void> {
+    const draft = this.#drafts.get(key)
+    if (!draft?.unconfirmed) return
+    if (draft.unconfirmed === 'unchecked') this.#clearance.allow(key)
+    const sent = draft.unconfirmed === 'maybeCreated' ? undefined : draft.sent
+    this.#drafts.set(key, { ...draft, sent, dueAt: this.#now, unconfirmed: undefined, fault: undefined })
+    await this.#send(key).catch(() => {})
+  }
+
+  /** Gives the open questions the values of a newer record. Never rejects. */
+  async follow(key: string, { values }: Loaded): Promise<void> {
+    const { asked = {} } = this.#drafts.get(key) ?? {}
+    if (isAlike(asked, only(values, Object.keys(asked)))) return
+    const [merge, verdict] = await Promise.all([loadMerge().catch(() => {}), this.#clearance.verdict(key)])
+    if (!merge || verdict === 'login') return
+    this.#drafts.update(key, (draft) => merge.followed(draft, values))
+    this.sendDue()
   }
 
   errorOf(key: string, { fault }: Draft): Error | undefined {
     if (!fault) return undefined
-    if (this.#errors.get(key)?.message !== fault.message)
-      this.#errors.set(key, new RecordError('backend', fault.message))
+    const known = this.#errors.get(key)
+    if (!known || reasonOf(known) !== fault.message) this.#errors.set(key, new RecordError('backend', fault.message))
     return this.#errors.get(key)
   }
 
-  #due(): string[] {
-    return this.#drafts.keys().filter((key) => !this.#underWay.has(key) && isDue(this.#drafts.get(key)))
+  get #now(): number {
+    return this.#parts.surroundings.clock.now().wall
+  }
+
+  /** Undefined while the save goes on by itself. Throws its refusal. */
+  #outcomeOf(key: string): SaveOutcome | undefined {
+    const draft = this.#drafts.get(key)
+    if (this.#drafts.state === 'forgotten') return 'discarded'
+    if (draft?.fault?.state === 'refused') throw this.errorOf(key, draft)
+    if (draft && stateOf(draft) === 'conflict') return 'conflict'
+    if (!draft?.due) return 'saved'
+    return isDue(draft) ? undefined : 'conflict'
+  }
+
+  /** The saves that go on by themselves, each with the time from which it may. */
+  #due(): [key: string, retryAt: number][] {
+    return this.#drafts.keys().flatMap((key) => {
+      const draft = this.#underWay.has(key) || this.#drafts.areClosed ? undefined : this.#drafts.get(key)
+      return draft && isDue(draft) ? [[key, draft.fault?.retryAt ?? 0]] : []
+    })
   }
 
   #sendDue(): void {
     this.#timer?.cancel()
     this.#timer = undefined
+    if (this.#parts.signal.aborted) return
     // The draft tells of a refusal.
-    if (!this.#signal.aborted) for (const key of this.#due()) this.#send(key, true).catch(() => {})
+    for (const [key, retryAt] of this.#due()) if (retryAt <= this.#now) this.#send(key, true).catch(() => {})
+    this.#plan()
   }
 
   #plan(): void {
-    if (this.#timer || this.#signal.aborted) return
+    if (this.#timer || this.#parts.signal.aborted) return
     if (this.#due().length > 0)
-      this.#timer = this.#surroundings.clock.after(pauseAfter(this.#failures++), () => this.#sendDue())
+      this.#timer = this.#parts.surroundings.clock.after(pauseAfter(this.#failures++), () => this.#sendDue())
     else if (this.#underWay.size === 0) this.#failures = 0
   }
 
-  /** `checksLogin`: the browser's cookie may be another person's by now. */
-  async #send(key: string, checksLogin: boolean): Promise<Outcome> {
+  /** `isRetry`: no person has asked for this try. */
+  async #send(key: string, isRetry = false): Promise<SaveOutcome> {
+    const { newDrafts, surroundings } = this.#parts
     this.#underWay.add(key)
     try {
-      const { place } = this.#drafts
-      if (checksLogin && place) {
-        const isConfirmed = await place.confirm()
-        const state = place.state.current === 'present' ? 'waiting' : 'login'
-        if (!isConfirmed || state === 'login') return this.#fail(key, state, 'The server has not confirmed your login.')
-      }
-      return await this.#surroundings.exclusively(`comity:records/${this.#kind}/${key}`, () => this.#run(key))
+      if (isRetry && isNewKey(key) && !(await newDrafts.maySend(key))) return 'waiting'
+      const run = (): Promise<SaveOutcome> => this.#run(key, isRetry)
+      const outcome = await surroundings.exclusively(`comity:records/${this.#kind}/${key}`, run)
+      if (outcome === 'conflict') await this.#drafts.flush(key)
+      // She may have pressed Save again while the record was made.
+      const made = this.#made.get(key)
+      return made ? await this.#send(made, isRetry) : outcome
     } finally {
       this.#underWay.delete(key)
       this.#plan()
     }
   }
 
-  async #run(key: string): Promise<Outcome> {
+  async #run(key: string, isRetry: boolean): Promise<SaveOutcome> {
+    const drafts = this.#drafts
     let stale: Stale = {}
     for (let round = 0; ; round++) {
-      const draft = this.#drafts.get(key)
-      if (draft && stateOf(draft) === 'conflict') return 'conflict'
-      if (draft?.fault?.state === 'refused') throw this.errorOf(key, draft)
-      if (!draft?.due) return 'saved'
+      const [outcome, draft] = [this.#outcomeOf(key), drafts.get(key)]
+      if (outcome || !draft) return outcome ?? 'saved'
+      // Another tab may have heard `Retry-After` while this one has waited for its turn.
+      if (isRetry && (draft.fault?.retryAt ?? 0) > this.#now) return 'waiting'
+      if (isNewKey(key) && draft.sent?.length) return this.#ask(key, 'maybeCreated')
+      if (this.#now - (draft.dueAt ?? this.#now) > oldAfter) return this.#ask(key, 'old')
       if (round === roundsMax) return this.#fail(key, 'waiting', 'The record keeps changing.')
+      if (drafts.areClosed || (drafts.state === 'ended' && (await this.#clearance.verdict(key)) === 'login'))
+        return this.#fail(key, 'login', noLogin)
       try {
-        await this.#round(key, draft, stale)
+        const stop = await (isNewKey(key) ? this.#rounds.create(key) : this.#rounds.update(key, draft, stale))
+        if (stop === 'unchecked') return this.#ask(key, stop)
+        if (stop) return this.#fail(key, stop === 'login' ? stop : 'waiting', noLogin)
       } catch (error) {
         // A backend refuses a column that it has dropped, or stumbles over it.
         if (stale.hasDropped && !stale.skipsDropped && (!isPassing(error) || statusOf(error) === 500)) {
           stale = { skipsDropped: true }
           continue
         }
-        if (isPassing(error)) return this.#fail(key, statusOf(error) === 401 ? 'login' : 'waiting', error)
-        // She may have mended the value and pressed Save again.
-        const due = this.#drafts.get(key)?.due
         stale = {}
+        if (isNewKey(key) && drafts.get(key)?.sent?.length && isPassing(error)) continue
+        if (await this.#mayPass(key, error, isRetry)) return 'waiting'
+        // She may have mended the value and pressed Save again.
+        const due = drafts.get(key)?.due
         if (due && !isAlike(due, draft.due)) continue
+        const isDeleted = isDeletion(error) && !isNewKey(key)
         this.#fail(key, 'refused', error)
+        if (isDeleted) drafts.update(key, (one) => ({ ...one, isDeleted, missingAt: this.#now }))
         throw error
       }
     }
   }
 
-  /** She can type, save again or discard during each wait, so each step reads the draft anew. */
-  async #round(key: string, { id }: Draft, stale: Stale): Promise<void> {
-    const drafts = this.#drafts
-    const record = await this.#backend.load(id)
-    if (!record) throw new RecordError('deleted', 'This record was deleted.')
-    const merge = needsMerge(drafts.get(key), record) ? await loadMerge().catch(throwAsFetch) : undefined
-    const stored = drafts.get(key)
-    if (!stored?.due) return
-    const before = withSecretsOf(record.values, stored)
-    const rest = merge?.withoutApplied(before, record)
-    if (rest) {
-      if (stateOf(rest) !== 'conflict') this.saved.tell(key, record.version)
-      return drafts.set(key, rest)
-    }
-    // A request can still arrive while the record has its version.
-    const isOpen = (one: Attempt): boolean => one.version === record.version && !one.isRefused
-    const now = { ...before, due: before.due ?? {}, sent: before.sent?.filter(isOpen) }
-    // The status 409 also stands for refusals, as of a name that is taken.
-    if (encode(stale.record) === encode(record)) {
-      drafts.set(key, now)
-      throw stale.error
-    }
-    const merged = merge?.mergeDue(now, record.values, Boolean(stale.skipsDropped))
-    const { values = now.due, doubts = {}, hasDropped } = merged ?? {}
-    if (Object.keys(doubts).length > 0) {
-      const asked = pick(record.values, Object.keys(doubts))
-      return drafts.set(key, { ...now, asked, doubts, beside: datesIn(record.values), fault: undefined })
-    }
-
-    const fields = Object.keys(values)
-    const over = pick(record.values, fields)
-    const attempt: Attempt = { version: record.version, over, mine: now.due, typed: now.typed, values }
-    // Another tab may store the draft meanwhile, and lacks this page's secrets.
-    const textOf = (one: Attempt): string => encode(storedOf({ ...now, sent: [one] }).sent)
-    const text = textOf(attempt)
-    const isIt = (one: Attempt): boolean => textOf(one) === text
-    const isRepeated = now.sent?.some(isIt)
-    if (!isRepeated) drafts.set(key, { ...now, sent: [...(now.sent ?? []), attempt] })
-    let answer = record
-    try {
-      // With an earlier request under way, even a save of equal values matters: it uses up that version.
-      const changed = differences(over, values)
-      if (now.sent?.length || changed.length > 0)
-        answer = await this.#backend.save(id, { ...record.values, ...only(values, changed) }, record.version)
-    } catch (error) {
-      const status = statusOf(error) ?? 500
-      if (status === 409 || status === 412) {
-        // An equal request before this one may have passed without an answer.
-        const mark = (one: Attempt): Attempt => (isIt(one) && !isRepeated ? { ...one, isRefused: true } : one)
-        drafts.update(key, (one) => ({ ...one, sent: one.sent?.map(mark) }))
-        return void Object.assign(stale, { record, error })
-      }
-      stale.hasDropped = hasDropped
-      if (status < 500 && !isRepeated)
-        drafts.update(key, (one) => ({ ...one, sent: one.sent?.filter((sent) => !isIt(sent)) }))
-      throw error
-    }
-    this.saved.tell(key, answer.version)
-    drafts.update(key, (one) =>
-      one.sent?.some(isIt) ? landed(withSecretsOf(record.values, one), attempt, fields, answer.values) : one,
-    )
+  /** Stores the failure if the save has to be tried again. A backend without her login may redirect, refuse, or deny the record. */
+  async #mayPass(key: string, error: unknown, isRetry: boolean): Promise<boolean> {
+    const isOut = statusOf(error) === 401 || this.#drafts.state !== 'present'
+    if (isOut) this.#clearance.distrust()
+    // A network that is down would delay the news of that, so the login's answer comes by itself then.
+    const verdict = this.#clearance.verdict(key)
+    if (isPassing(error)) this.#fail(key, isOut ? 'login' : 'waiting', error, retryAfterOf(error, this.#now))
+    else if ((await verdict) === 'login') this.#fail(key, 'login', noLogin)
+    else if (isRetry && isDeletion(error)) {
+      // The pause doubles, since only a proxy's denial ends.
+      const pause = this.#now - (this.#drafts.get(key)?.missingAt ?? this.#now)
+      this.#fail(key, 'waiting', deleted(), pause)
+    } else return false
+    return true
   }
 
-  #fail(key: string, state: 'waiting' | 'login' | 'refused', thrown: unknown): 'waiting' {
+  #ask(key: string, unconfirmed: Unconfirmed): SaveOutcome {
+    this.#drafts.update(key, (draft) => (isDue(draft) ? { ...draft, unconfirmed } : draft))
+    return this.#outcomeOf(key) ?? 'waiting'
+  }
+
+  /** `pause`: no page tries again for so long, ms. */
+  #fail(key: string, state: Fault['state'], thrown: unknown, pause = 0): 'waiting' {
     const error = asError(thrown)
-    const fault = { state, message: error.message }
+    const fault = { state, message: reasonOf(error), retryAt: pause ? this.#now + pause : undefined }
     this.#errors.set(key, error)
-    this.#drafts.update(key, (draft) =>
-      draft.due ? { ...draft, fault, ...(state === 'refused' && { due: undefined }) } : draft,
-    )
+    this.#drafts.update(key, (draft) => {
+      const unconfirmed = draft.unconfirmed === 'unchecked' ? undefined : draft.unconfirmed
+      return draft.due ? { ...draft, fault, unconfirmed, ...(state === 'refused' && { due: undefined }) } : draft
+    })
     return 'waiting'
   }
 }
 
-/** What the last round has shown. */
-interface Stale {
-  /** The record whose version the backend has just refused, and that refusal. */
-  record?: Loaded
-  error?: unknown
-  /** The failed request had a member that the record no longer has, so the next one leaves it out. */
-  hasDropped?: boolean | undefined
-  skipsDropped?: boolean
-}
+const noLogin = 'The server has not confirmed your login.'
 
-/** False if the record is as she has seen it, in all that concerns her changes. */
-function needsMerge(draft: Draft | undefined, { values }: Loaded): boolean {
-  if (!draft) return false
-  const { base, due = {}, beside = datesIn(base), sent = [] } = withSecretsOf(values, draft)
-  const seen = { ...(Object.keys(datesIn(due)).length > 0 && beside), ...only(base, Object.keys(due)) }
-  const isOther = (field: string): boolean => field in seen !== field in values || !isAlike(seen[field], values[field])
-  return sent.length > 0 || Object.keys({ ...seen, ...due }).some(isOther)
-}
-
-function isDue(draft: Draft | undefined): boolean {
-  return Boolean(draft?.due && stateOf(draft) !== 'conflict')
-}
-
-/** Code that has not loaded is a failure of the network, so the save is tried again. */
-function throwAsFetch({ message }: Error): never {
-  throw new TypeError(message)
+/** A save that is `unchecked` goes out when the server confirms her login. */
+function isDue(draft: Draft): boolean {
+  return Boolean(draft.due) && stateOf(draft) !== 'conflict' && (draft.unconfirmed ?? 'unchecked') === 'unchecked'
 }

@@ -82,7 +82,7 @@ export function backendOf(start: Values) {
 /** The records of a new page of hers. */
 export function recordsFor(backend: Pick<ReturnType<typeof backendOf>, 'load' | 'save'>) {
   const state = new ObservableValue<DraftState>('present')
-  const place = { user: 'ann', prefix: 'ann/', state, confirm: async () => true, changed() {} }
+  const place = { user: 'ann', prefix: 'ann/', state, confirm: async () => 'yes' as const, changed() {} }
   let isOpen = true
   /** A page that has gone gets no answer. */
   const whileOpen = <T>(answer: Promise<T>) => answer.finally(() => isOpen || new Promise(() => {}))

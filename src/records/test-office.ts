@@ -1,12 +1,13 @@
 /** A backend with versions, and people whose tabs have its records open, in virtual time. */
 import { onTestFinished } from 'vitest'
-import type { DraftPlace, DraftState } from '../app/drafts.js'
+import type { DraftState, Listed } from '../app/drafts.js'
 import { ObservableValue } from '../client/observable.js'
 import { planWitnessedTrip } from '../mailbox/test-trip.js'
 import type { Clock } from '../shared/instant.js'
 import { peoplePrefix } from '../shared/people.js'
 import { createRecords } from './records.js'
 import type { Surroundings } from './surroundings.js'
+import { loginOf } from './test-login.js'
 import type { RecordId, RecordsOptions, RecordVersion } from './types.js'
 import type { Values } from './values.js'
 
@@ -40,12 +41,18 @@ export class TestForm {
   }
 }
 
-interface Browser {
+export interface Browser {
   readonly texts: Map<string, string>
+  /** What `texts` has on the disk. The browser writes it when a page flushes a key, and else 5 s late. */
+  readonly disk: Map<string, string>
   readonly windows: Set<EventTarget>
   /** The end of the last holder of each of the browser's own locks. */
   readonly locks: Map<string, Promise<unknown>>
+  /** The window that has each claim. */
+  readonly claims: Map<string, EventTarget>
   isOffline: boolean
+  /** The account of its cookie. */
+  session: string | null
 }
 
 export interface TabOptions extends Partial<RecordsOptions<Values>> {
@@ -53,6 +60,8 @@ export interface TabOptions extends Partial<RecordsOptions<Values>> {
   browser?: string
   /** The page learns its person, and gets its room, only after this. */
   late?: Promise<unknown>
+  /** True: the page has `login: true`, and its requests have the browser's cookie. */
+  hasLogin?: boolean
 }
 
 export async function planOffice(start: Values = acme) {
@@ -64,14 +73,17 @@ export async function planOffice(start: Values = acme) {
   const database = {
     rows: new Map<string, { values: Values; version: number }>([['1', { values: start, version: 1 }]]),
     /** Each write, in order. */
-    writes: [] as { by: string; before: Values; values: Values }[],
+    writes: [] as { by: string; id: string; before: Values; values: Values }[],
     loads: 0,
     /** One way of a request, ms. */
     latency: (): number => 30,
     /** Runs when a request arrives, and may throw or delay it. */
-    before: (_call: 'load' | 'save', _by: string, _values?: Values): unknown => undefined,
+    before: (_call: 'load' | 'save' | 'create', _by: string, _values?: Values): unknown => undefined,
     /** Runs after a write, and may throw or delay its answer. */
     after: (_by: string): unknown => undefined,
+    /** `faulty`: the hook throws. `silent`: Comity's server is away. */
+    identify: 'works' as 'works' | 'faulty' | 'silent',
+    lastId: 100,
     normalise: (values: Values): Values => values,
     get values(): Values {
       return this.rows.get('1')?.values ?? {}
@@ -81,19 +93,27 @@ export async function planOffice(start: Values = acme) {
       const { values: before, version } = this.rows.get(id) ?? { values: {}, version: 0 }
       const row = { values: { ...before, ...changes }, version: version + 1 }
       this.rows.set(id, row)
-      this.writes.push({ by, before, values: row.values })
+      this.writes.push({ by, id, before, values: row.values })
       return row
     },
   }
 
   function browserOf(name: string): Browser {
     if (!browsers.has(name))
-      browsers.set(name, { texts: new Map(), windows: new Set(), locks: new Map(), isOffline: false })
+      browsers.set(name, {
+        texts: new Map(),
+        disk: new Map(),
+        windows: new Set(),
+        locks: new Map(),
+        claims: new Map(),
+        isOffline: false,
+        session: name,
+      })
     return browsers.get(name) as Browser
   }
 
   /** Opens a tab, and does not wait for its room. */
-  async function tab(user: string, { browser: browserName = user, late, ...options }: TabOptions = {}) {
+  async function tab(user: string, { browser: browserName = user, late, hasLogin, ...options }: TabOptions = {}) {
     const browser = browserOf(browserName)
     const { page, room } = await trip.open(browserName, { user })
     room
@@ -109,6 +129,11 @@ export async function planOffice(start: Values = acme) {
       now: () => ({ monotonic: world.now, wall: world.now }),
       after: (ms, run) => world.after(ms, 'records', () => void (isDead || run())),
     }
+    const toDisk = (key: string): void => {
+      const text = browser.texts.get(key)
+      if (text === undefined) browser.disk.delete(key)
+      else browser.disk.set(key, text)
+    }
     const surroundings: Surroundings = {
       clock,
       events,
@@ -116,8 +141,13 @@ export async function planOffice(start: Values = acme) {
         keys: () => [...browser.texts.keys()],
         read: (key) => browser.texts.get(key) ?? null,
         isStored: () => true,
+        async flush(key) {
+          if (!isDead) toDisk(key)
+          return true
+        },
         write(key, text) {
           if (isDead) return
+          world.after(5_000, 'disk', () => toDisk(key))
           if (text === null) browser.texts.delete(key)
           else browser.texts.set(key, text)
           for (const other of browser.windows)
@@ -134,6 +164,12 @@ export async function planOffice(start: Values = acme) {
         )
         return result
       },
+      async claim(name, signal) {
+        if (browser.windows.has(browser.claims.get(name) as EventTarget)) return false
+        if (!signal.aborted) browser.claims.set(name, events)
+        signal.addEventListener('abort', () => browser.claims.get(name) === events && browser.claims.delete(name))
+        return true
+      },
     }
 
     async function travel(): Promise<void> {
@@ -141,11 +177,12 @@ export async function planOffice(start: Values = acme) {
       if (browser.isOffline) throw new TypeError('Failed to fetch')
     }
 
-    async function request<T>(handle: () => Promise<T>): Promise<T> {
+    async function request<T>(handle: (by: string | null) => Promise<T>): Promise<T> {
+      const cookie = hasLogin ? browser.session : user
       if (isDead) await new Promise(() => {})
       try {
         await travel()
-        const [result] = await Promise.allSettled([handle()])
+        const [result] = await Promise.allSettled([handle(cookie)])
         await travel()
         if (result.status === 'rejected') throw result.reason
         return structuredClone(result.value)
@@ -154,41 +191,54 @@ export async function planOffice(start: Values = acme) {
       }
     }
 
-    const load = (id: RecordId) =>
-      request(async () => {
-        database.loads += 1
-        await database.before('load', user)
-        return database.rows.get(`${id}`) ?? Promise.reject(httpError(404))
+    /** Eve works for another company. */
+    const call = <T>(
+      name: 'load' | 'save' | 'create',
+      values: Values | undefined,
+      handle: (by: string) => Promise<T>,
+    ) =>
+      request(async (by) => {
+        await database.before(name, `${by}`, values)
+        if (!by || (by === 'eve' && name !== 'create')) throw httpError(by ? 404 : 401)
+        return handle(by)
       })
-    const save = (id: RecordId, values: Values, version: RecordVersion) =>
-      request(async () => {
-        await database.before('save', user, values)
-        if (database.rows.get(`${id}`)?.version !== version) throw httpError(409)
-        const row = database.job(database.normalise(values), user, `${id}`)
-        await database.after(user)
-        return row
-      })
-
-    const login = new ObservableValue<DraftState>('present')
-    const place: DraftPlace = {
-      user,
-      prefix: `${user}/`,
-      state: login,
-      confirm: async () => login.current === 'present',
-      changed() {},
+    async function write(id: RecordId, values: Values, by: string) {
+      const row = database.job(database.normalise(values), by, `${id}`)
+      await database.after(by)
+      return { ...row, id }
     }
+    function load(id: RecordId) {
+      database.loads += 1
+      return call('load', undefined, async () => database.rows.get(`${id}`) ?? Promise.reject(httpError(404)))
+    }
+    const save = (id: RecordId, values: Values, version: RecordVersion) =>
+      call('save', values, async (by) => {
+        if (database.rows.get(`${id}`)?.version !== version) throw httpError(database.rows.has(`${id}`) ? 409 : 404)
+        return write(id, values, by)
+      })
+    const create = (values: Values) => call('create', values, (by) => write(++database.lastId, values, by))
+
+    const state = new ObservableValue<DraftState>('present')
+    const join = () => page.join('trip', { ...trip.joining(browserName), user })
+    const identify = () =>
+      request(async (by) => {
+        if (database.identify === 'works') return by
+        throw database.identify
+      })
+    const login = hasLogin ? loginOf(surroundings, identify, room, join) : undefined
+    const place = login?.place ?? { user, prefix: `${user}/`, state, confirm: async () => 'yes' as const, changed() {} }
     const known = Promise.resolve(late)
     const records = createRecords(
-      known.then(() => room),
+      login ? new Promise(() => {}) : known.then(() => room),
       known.then(() => place),
       'customer',
-      { load, save, ...options },
+      { load, save, create, ...options },
       surroundings,
     )
     onTestFinished(records.close)
 
-    function open(id: RecordId = 1) {
-      const form = new TestForm()
+    function open(id: RecordId = 1, blank: Values = {}) {
+      const form = Object.assign(new TestForm(), { values: blank })
       const record = records.open(id, form)
       return { form, record, type: (changes: Values) => form.type(changes), save: () => trip.done(record.save()) }
     }
@@ -201,7 +251,21 @@ export async function planOffice(start: Values = acme) {
       records.close()
     }
 
-    return { page, room, records, events, login, texts: browser.texts, open, end }
+    /** She comes back to this tab. */
+    function show(): void {
+      for (const other of browser.windows) if (other !== events) other.dispatchEvent(new Event('blur'))
+      for (const type of ['visibilitychange', 'focus']) events.dispatchEvent(new Event(type))
+    }
+
+    /** What a bar lists, by the key of each draft. */
+    function listed(): Record<string, Listed> {
+      const all = [...browser.texts].filter(([key]) => key.includes(hasLogin ? `"${user}"]/` : `${user}/`))
+      const rows = all.map(([key, text]) => [key.split('/').at(-1), JSON.parse(text).listed])
+      return Object.fromEntries(rows.filter(([, one]) => one && (one.from ?? 0) <= world.now))
+    }
+
+    const logOut = () => login?.logOut()
+    return { page, room, records, events, browser, texts: browser.texts, open, end, show, listed, logOut }
   }
 
   /** A tab whose form shows the record, and whose room is ready. */
@@ -220,5 +284,22 @@ export async function planOffice(start: Values = acme) {
     if (!isOffline) for (const events of browser.windows) events.dispatchEvent(new Event('online'))
   }
 
-  return { ...trip, database, sleep, tab, desk, setOffline, pass: (ms: number) => trip.network.advance(ms) }
+  /** The system kills the browser, whose tabs the caller has ended. */
+  function kill(name: string): void {
+    const { texts, disk } = browserOf(name)
+    texts.clear()
+    for (const [key, text] of disk) texts.set(key, text)
+  }
+
+  return {
+    ...trip,
+    database,
+    browserOf,
+    kill,
+    sleep,
+    tab,
+    desk,
+    setOffline,
+    pass: (ms: number) => trip.network.advance(ms),
+  }
 }

@@ -180,7 +180,7 @@ export function itKeepsHerWork(mount: Mount, hasNames = true): void {
       await ann.set('name', `Acme ${isReloaded}`)
       await ann.set('cvc', isReloaded ? '456' : '123')
       ann.backend.isOffline = true
-      await ann.save()
+      const outcome = await ann.submit()
       await ann.becomes({ draft: 'waiting', isStored: false })
       expect(stored()).not.toMatch(/737|123|456/)
       if (isReloaded) await ann.reload()
@@ -188,6 +188,7 @@ export function itKeepsHerWork(mount: Mount, hasNames = true): void {
       await ann.comeBack()
       await ann.becomes({ draft: isReloaded ? 'unsaved' : null, status: 'ready' })
       expect(ann.backend.values).toEqual({ name: 'Acme false', cvc: '123' })
+      expect(await outcome()).toMatch(isReloaded ? /abort/ : /^saved$/)
     }
   })
 
@@ -285,7 +286,8 @@ export function itKeepsHerWork(mount: Mount, hasNames = true): void {
     const ann = await sitAt({ count: 7 }, { count: { type: 'number', 'aria-label': 'Count' } })
     await ann.set('count', '5')
     await ann.enter('', { isBad: true })
-    expect(await ann.save()).toBe('Count is not a number.')
+    expect(await ann.save()).toMatch(/^(Count is not a number\.|refused)$/)
+    expect(ann.app.record.error?.message).toBe('Count is not a number.')
     expect([ann.backend.writes, ann.control('count').ariaInvalid]).toEqual([[], 'true'])
     await ann.enter('')
     await ann.becomes({ error: null })

@@ -50,8 +50,9 @@ export class Turn {
     signal.addEventListener('abort', () => this.release())
   }
 
-  /** Call it once, when the room is there. */
+  /** Call it once for each room. */
   enter(room: AnyRoom, signal: AbortSignal): void {
+    this.#view = undefined
     const follow = (view: LockObservation): void => {
       const before = this.holder
       if (view.isLive) this.#view = view

@@ -1,7 +1,7 @@
 /** The public types of `comity/records`. */
 import type { Observable } from '../client/observable.js'
 
-/** A whole number, or a text of 1 to 200 code units. `7` and `'7'` are one record. */
+/** A whole number, or a text of 1 to 200 code units. `7` and `'7'` are one record, and `'new'` stands for a new one. */
 export type RecordId = string | number
 
 /** What the backend compares at a save, such as a counter or an ETag. Null for a backend without versions. */
@@ -17,7 +17,7 @@ type Answer<T> = T | PromiseLike<T>
 
 /**
  * How `recordsOf` reaches the backend. A failed call throws an error with the HTTP status in `status`, `statusCode` or
- * `response.status`. A call that has not answered after 30 s counts as a failure of the network.
+ * `response.status`, or an error of tRPC or Supabase. A call that has not answered after 30 s counts as a failure of the network.
  */
 export interface RecordsOptions<V, I = RecordId, N = RecordVersion> {
   /** Reads a record, past any cache. Gives null for a deleted one, or throws with the status 404 or 410. */
@@ -27,6 +27,11 @@ export interface RecordsOptions<V, I = RecordId, N = RecordVersion> {
    * status 409 or 412.
    */
   save(id: I, values: V, version: N): Answer<Versioned<V, N>>
+  /**
+   * Makes a record of the form that was opened with the id `'new'`, and gives it with its id. A call without an answer is
+   * repeated only if the person says so.
+   */
+  create?: ((values: V) => Answer<Versioned<V, N> & { readonly id: I }>) | undefined
   /** False: a person has to ask for a colleague's lock. Default: true. */
   takeOver?: boolean | undefined
   /**
@@ -79,9 +84,20 @@ export interface RecordEditor extends Colleague {
  * - `waiting`: the backend does not answer, and an open page of the app will send the save.
  * - `login`: the same, once she has logged in again.
  * - `conflict`: the save waits for her answers to `conflicts`.
+ * - `unconfirmed`: the save waits for her `send()`, and the state's `unconfirmed` says why.
  * - `refused`: the backend has refused the save, and `error` says why.
  */
-export type DraftState = 'unsaved' | 'saving' | 'waiting' | 'login' | 'conflict' | 'refused'
+export type DraftState = 'unsaved' | 'saving' | 'waiting' | 'login' | 'conflict' | 'unconfirmed' | 'refused'
+
+/**
+ * Why a save does not go out by itself.
+ *
+ * - `old`: it has waited for over a day.
+ * - `unchecked`: the server cannot tell whether the browser still has her login. It goes out when the server can.
+ * - `otherAccount`: Save was pressed at a time when another account may have had the browser.
+ * - `maybeCreated`: `create` has got no answer, so the record may exist.
+ */
+export type Unconfirmed = 'old' | 'unchecked' | 'otherAccount' | 'maybeCreated'
 
 /** A field that has two values, between which the person has to choose. */
 export interface FieldConflict {
@@ -107,12 +123,19 @@ export interface FieldConflict {
 
 /** All that the banner shows. */
 export interface RecordState {
-  /** `failed` only while the record has never loaded. A failure of the network is tried again. */
-  readonly status: 'loading' | 'ready' | 'failed' | 'deleted'
+  /** The id that the form was opened with. `'new'` gives way to the record's id when the backend has made it. */
+  readonly id: RecordId
+  /**
+   * `failed` only while the record has never loaded. A failure of the network is tried again. With `loggedOut` and
+   * `otherAccount` the form is blank until her login is back.
+   */
+  readonly status: 'loading' | 'ready' | 'failed' | 'deleted' | 'loggedOut' | 'otherAccount'
   /** False while the form has no values, and while another page has the lock. */
   readonly mayEdit: boolean
   /** Null without unsaved changes. */
   readonly draft: DraftState | null
+  /** Set if `draft` is `unconfirmed`. */
+  readonly unconfirmed: Unconfirmed | null
   /**
    * False while a draft or its save is only in memory: the person is not known yet, the browser's storage is full or
    * blocked, or the save changes a secret.
@@ -130,14 +153,21 @@ export interface RecordState {
   /** True from `ask()` until it is answered or withdrawn. */
   readonly isAsking: boolean
   readonly mayTakeOver: boolean
-  /** What has just happened. `declined` and `takenOver` are deeds of the `editor`. */
-  readonly notice: 'saved' | 'declined' | 'takenOver' | null
+  /**
+   * What has just happened. `declined` and `takenOver` are deeds of the `editor`. `goneOut`: her discard has come after
+   * the request. `earlierWaits`: the form is for a new record, and the save of an earlier one waits.
+   */
+  readonly notice: 'saved' | 'declined' | 'takenOver' | 'goneOut' | 'earlierWaits' | null
   readonly conflicts: readonly FieldConflict[]
   /** Why the record has not loaded, or why its draft is not saved. */
   readonly error: Error | null
 }
 
-/** `waiting`: an open page of the app will send it. `conflict`: it goes on after her answers. `discarded`: she was faster. */
+/**
+ * - `waiting`: the draft is on the disk, and an open page of the app will send it.
+ * - `conflict`: it goes on after her answers.
+ * - `discarded`: she was faster.
+ */
 export type SaveOutcome = 'saved' | 'waiting' | 'conflict' | 'discarded'
 
 /** Each of these is bound to its record, so it can be passed on as a handler. */
@@ -149,15 +179,18 @@ export interface RecordActions {
    *
    * After `close()` it saves what the form had then, as for an app that offers Undo first.
    *
-   * Rejects with the backend's error if that refuses the save, and with `RecordError`. The draft then stays.
+   * Rejects with the backend's error if that refuses the save, and with `RecordError`. The draft then stays. The
+   * state has that error, so it never counts as uncaught. A save that can neither be sent nor stored settles when it can.
    */
   readonly save: {
-    /** As the `action` of a form in React. */
-    (data: FormData): Promise<SaveOutcome> & Promise<void>
+    /** As the `action` of a form in React, which would replace the form by an error boundary if the call rejected. */
+    (data: FormData): Promise<SaveOutcome | 'refused'> & Promise<void>
     (values?: object): Promise<SaveOutcome>
   }
   /** Deletes the draft, shows the saved record, and releases the lock. A request that the backend already has goes on. */
   readonly discard: () => void
+  /** Her yes to a save that is `unconfirmed`. The state tells its result. */
+  readonly send: () => Promise<void>
   /** Asks the editor for the lock, which passes after 30 s without an answer. */
   readonly ask: () => void
   /** Ends that request. */
@@ -194,11 +227,16 @@ export type RecordList = ReadonlyMap<RecordId, RecordActivity>
 /** The records of one kind. */
 export interface Records<V, I = RecordId> {
   /**
-   * Loads the record into the form, with the person's draft on top. It ends an earlier `open` of that form. Throws
-   * `TypeError` or `RangeError` for wrong arguments.
+   * Loads the record into the form, with the person's draft on top. It ends an earlier `open` of that form. With the id
+   * `'new'` the form keeps its values, and has no lock until `create` has made the record. Throws `TypeError` or
+   * `RangeError` for wrong arguments.
    */
-  open(id: I, form: FormAdapter<V>): OpenRecord
-  open(id: I, form: HTMLFormElement | HookForm): OpenRecord
+  open(id: I | 'new', form: FormAdapter<V>): OpenRecord
+  open(id: I | 'new', form: HTMLFormElement | HookForm): OpenRecord
+  /** The app has changed that record by other means, so each open page loads it again. */
+  changed(id: I): void
+  /** The app has deleted that record. This ends the person's draft of it, and tells the open pages. */
+  deleted(id: I): void
   /** Observes who is on which record, for a list. Each call returns the same observable. */
   observe(): Observable<RecordList>
   /** Closes each open record, and stops sending. The drafts and the room stay. */

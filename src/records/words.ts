@@ -8,6 +8,8 @@ export interface BannerWords {
   loading: string
   notLoaded(why: string): string
   deleted: string
+  loggedOut: string
+  otherAccount: string
   viewing(names: readonly string[]): string
   editing(name: string, since: Date): string
   editingElsewhere: string
@@ -31,7 +33,14 @@ export interface BannerWords {
   dates: string
   unanswered: string
   rows: string
+  /** Why a save waits for her yes. */
+  old: string
+  unchecked: string
+  pressedByOther: string
+  maybeCreated: string
   saved: string
+  goneOut: string
+  earlierWaits: string
   /** The heading of a question, from the label and the name of its field. */
   field(label: string, name: string): string
   /** A value in a question, from its English text, the value itself and the name of its field. */
@@ -47,6 +56,8 @@ export interface BannerWords {
   decline: string
   stop: string
   discard: string
+  send: string
+  reload: string
   keepTheirs: string
   keepEarlier: string
   keepMine: string
@@ -60,6 +71,8 @@ const english: BannerWords = {
   loading: 'Loading…',
   notLoaded: (why) => `The record could not be loaded: ${why}`,
   deleted: 'This record was deleted.',
+  loggedOut: 'You have logged out.',
+  otherAccount: 'Another account has logged in at this browser. Reload this page to use it.',
   viewing: (names) => `Also here: ${names.join(', ')}.`,
   editing: (name, since) => `${name} is editing, since ${timeOf(since)}.`,
   editingElsewhere: 'You are editing in another tab or on another device.',
@@ -81,7 +94,13 @@ const english: BannerWords = {
   dates: 'Another date was changed elsewhere. With yours, the two would change their order.',
   unanswered: 'Your last save got no answer. “Theirs” is what is saved now, which may be your work or someone else’s.',
   rows: 'These rows are no longer in the form:',
+  old: 'Not saved yet. This save has waited for over a day. Should it still be sent?',
+  unchecked: 'Not saved yet. Your login cannot be checked. Send it if no other person has logged in at this browser.',
+  pressedByOther: 'Not saved yet. Another account has used this browser. Are these your changes?',
+  maybeCreated: 'Your save got no answer, so this record may exist already. Look for it before you send it again.',
   saved: 'Saved.',
+  goneOut: 'Your save had already gone out, so it could not be cancelled.',
+  earlierWaits: 'Your last new record will be sent when the server answers.',
   field: (label) => label,
   value: (text) => text,
   theirs: 'Theirs',
@@ -95,6 +114,8 @@ const english: BannerWords = {
   decline: 'Decline',
   stop: 'Stop editing',
   discard: 'Discard mine',
+  send: 'Send it',
+  reload: 'Reload',
   keepTheirs: 'Keep theirs',
   keepEarlier: 'Keep the earlier one',
   keepMine: 'Keep mine',

@@ -33,7 +33,7 @@ async function record(
   const state = new ObservableValue<'present'>('present')
   const records = code.createRecords(
     new Promise(() => {}),
-    Promise.resolve({ user: 'ann', prefix: 'ann/', state, confirm: async () => true, changed() {} }),
+    Promise.resolve({ user: 'ann', prefix: 'ann/', state, confirm: async () => 'yes' as const, changed() {} }),
     'customer',
     {
       load: () => (isOffline ? fail() : row),
@@ -50,8 +50,10 @@ async function record(
         read: (key) => texts.get(key) ?? null,
         write: (key, text) => void (text === null ? texts.delete(key) : texts.set(key, text)),
         isStored: () => true,
+        flush: async () => true,
       },
       exclusively: (_name, run) => run(),
+      claim: async () => true,
     },
   )
   const opened = records.open(1, {

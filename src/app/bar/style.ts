@@ -108,6 +108,9 @@ li .line > button { border-color: #8884 }
 .known { padding-top: 4px }
 .known button { padding-inline-start: 5px; border-radius: 22px; text-align: start }
 .known .face { width: 24px; height: 24px; margin-inline-end: 6px; font-size: 11px }
+.draft-list li { padding-block: 10px 0; border-top: 1px solid #8884 }
+.draft-list { display: grid; gap: 10px }
+.draft-list .line > :first-child { font-weight: 600 }
 summary { padding-block: 10px; cursor: pointer }
 dl { display: grid; grid-template-columns: minmax(4.5em, auto) 1fr; gap: 8px; align-items: baseline }
 dd { max-height: 10em; padding: 4px 10px; overflow-y: auto; border-radius: 6px; background: #8882; white-space: pre-wrap }

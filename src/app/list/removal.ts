@@ -40,7 +40,7 @@ export function followForget(): void {
 function afterForget(secret: string, address: string): void {
   if (findRoom(secret)) leaveLink(secret)
   for (const part of [secret, address, lastNameKey]) dropHeld(part)
-  deleteDrafts(prefixOfRoom(address))
+  void deleteDrafts(prefixOfRoom(address))
   noteRemoved(secret)
   tellOfList()
 }

@@ -28,8 +28,6 @@ export function followLogin(room: AnyRoom, login: PageLogin, signal: AbortSignal
     },
     { signal },
   )
-  // Another tab may have logged in as another account, on a page without a room.
-  globalThis.addEventListener?.('focus', () => void login.check(), { signal })
   // A page whose network blocks WebSockets hears only the mailbox.
   observeSaving(room).subscribe(
     ({ error }) => error instanceof MailboxError && error.reason === 'denied' && void login.check(),

@@ -1,4 +1,5 @@
 /** `forgetRoom` for a room with a login: takes the account, its drafts and its room off this browser. */
+import { abortsAfter, unlessAborted } from '../../client/aborted.js'
 import { ComityError } from '../../client/errors.js'
 import { UnsentWorkError } from '../../client/unsent-work-error.js'
 import { hasUnsentWork, observeSaving } from '../../mailbox/index.js'
@@ -10,17 +11,24 @@ import type { Opening } from '../options.js'
 import type { PageLogin } from './page-login.js'
 import { isSamePerson, readRow, writeRow } from './row.js'
 
-/** How long a logout waits for work that is being saved, ms. After that the person decides. */
+/** How long a logout waits for work that is being saved, and for the server, ms. After that the person decides. */
 const savedWithin = 3_000
 /** How often the deletion is tried while other tabs let go of the room. Each try waits a second for them. */
 const triesMax = 5
+
+/** What speaks against a logout now. */
+export interface Risks {
+  readonly losesWork: boolean
+  /** The server does not answer, so the app will probably fail to end her session. */
+  readonly isCutOff: boolean
+}
 
 export interface Leaving {
   /** Undefined if the page has not opened it. */
   readonly room: AnyRoom | undefined
   readonly opening: Opening
-  /** Resolves with true if the person gives up her unsent work. */
-  ask(): Promise<boolean>
+  /** Resolves with true if the person logs out all the same. Undefined without a bar. */
+  readonly ask: ((risks: Risks) => Promise<boolean>) | undefined
   /** Ends the page's visit. */
   leave(): Promise<void>
 }
@@ -37,16 +45,25 @@ export async function logOut(login: PageLogin, how: Removal, { room, opening, as
   const ownsRoom = isLast || row.secret !== account.secret
   const wouldLose = async (): Promise<boolean> =>
     hasDrafts(prefix) || (ownsRoom && (await isUnsent(name, account.secret, room)))
-  if ('ifSaved' in how && (await wouldLose()) && !(await ask()))
-    throw new UnsentWorkError("save or discard the unsaved changes, and wait for 'saved'")
+  if ('ifSaved' in how) {
+    const [losesWork, isCutOff] = await Promise.all([wouldLose(), Boolean(ask) && isSilent(login)])
+    if ((losesWork || isCutOff) && !(await ask?.({ losesWork, isCutOff })))
+      throw new UnsentWorkError(
+        losesWork ? "save or discard the unsaved changes, and wait for 'saved'" : 'wait for a connection',
+      )
+  }
   const left = leave()
   login.forgotten()
   if (isLast) writeRow(name, null)
-  deleteDrafts(prefix)
+  void deleteDrafts(prefix)
   await left
   if (ownsRoom) await forgetWhenFree(name, account.secret, opening)
   // Another tab may have stored a letter before it heard of the logout.
-  deleteDrafts(prefix)
+  await deleteDrafts(prefix)
+}
+
+function isSilent(login: PageLogin): Promise<boolean> {
+  return unlessAborted(login.check(), abortsAfter(savedWithin)).then(Boolean, () => true)
 }
 
 async function isUnsent(name: string, secret: string, room: AnyRoom | undefined): Promise<boolean> {

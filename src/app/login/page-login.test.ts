@@ -45,17 +45,21 @@ const faults: [string, () => void][] = [
   ['answers nonsense', () => answer({ account: { user: 7 } as never })],
 ]
 
-it.each(faults)('[W9] a server that %s ends no login, and the next page opens with the stored one', async (_, fail) => {
-  answer({ account: ann })
-  const first = load()
-  await first.login.known
-  fail()
-  const next = load()
-  await vi.advanceTimersByTimeAsync(6_000)
-  const confirmed = Promise.all([first.login.confirm(), next.login.confirm()])
-  await vi.advanceTimersByTimeAsync(6_000)
-  expect([next.user, first.login.state.current, await confirmed]).toEqual(['1', 'present', [true, false]])
-})
+it.each(faults)(
+  '[W9] a server that %s ends no login, and the next page opens with the stored one',
+  async (how, fail) => {
+    answer({ account: ann })
+    const first = load()
+    await first.login.known
+    fail()
+    const next = load()
+    await vi.advanceTimersByTimeAsync(6_000)
+    const confirmed = Promise.all([first.login.confirm(), next.login.confirm()])
+    await vi.advanceTimersByTimeAsync(6_000)
+    const doubt = how === 'fails' ? 'faulty' : 'silent'
+    expect([next.user, first.login.state.current, await confirmed]).toEqual(['1', 'present', [doubt, doubt]])
+  },
+)
 
 it("[W9] a slow server's answer comes before the stored account", async () => {
   answer({ account: ann })
@@ -76,7 +80,7 @@ it('[W9] after an ended login no page opens with the stored account, and each sa
   const first = load()
   await first.login.known
   answer({ account: null })
-  expect([await first.login.confirm(), first.login.state.current]).toEqual([false, 'ended'])
+  expect([await first.login.confirm(), first.login.state.current]).toEqual(['no', 'ended'])
   const next = load()
   await vi.advanceTimersByTimeAsync(10_000)
   answer({ refused: 'unavailable' })

@@ -4,7 +4,7 @@ import { report } from '../../client/observable.js'
 import type { Kinds } from '../draft.js'
 import type { RecordError } from '../errors.js'
 import type { Path } from '../paths.js'
-import { copyOf, differences, isAlike, type Values } from '../values.js'
+import { copyOf, differences, isAlike, only, type Values } from '../values.js'
 import { applied } from '../walk.js'
 import { type Adapter, adapterOf, type Cause, isElement } from './adapter.js'
 import { Caret } from './caret.js'
@@ -29,6 +29,8 @@ export interface Listeners {
   discard(): void
   /** The app may know a newer record. */
   outdated(): void
+  /** The app has put these values into the form. */
+  filled(values: Values): void
 }
 
 export class ShownForm {
@@ -118,7 +120,7 @@ export class ShownForm {
     if (!shown) return undefined
     const now = this.read()
     this.#seen = now
-    if (causes?.has('reset')) return this.#restore()
+    if (causes?.has('reset')) return this.#restore(seen)
 
     const acted = causes?.has('person') ? 'now' : this.#person.acted
     const named = this.#adapter.followsControls ? paths : undefined
@@ -131,7 +133,7 @@ export class ShownForm {
     const isSure =
       acted === 'now' || (acted === 'input' && isTyped) || (acted === 'click' && change && isRemoval(change))
     if (change && !isSure) {
-      if ((acted === 'never' && !isSave) || !this.#judge.isHers(change, this.#base)) return this.#restore()
+      if ((acted === 'never' && !isSave) || !this.#judge.isHers(change, this.#base)) return this.#restore(seen)
       if (isSave) this.#judge.confirm()
       if (this.#judge.hasDoubt) this.#listeners.outdated()
     }
@@ -181,6 +183,14 @@ export class ShownForm {
     this.#set(blank, blank, true)
   }
 
+  /** As `clear`, and the form gives no change until the next `show`. */
+  hide(blank: Values): void {
+    if (!this.#shown) return
+    this.#shown = undefined
+    this.#reader.clear()
+    this.#set(blank, blank, true)
+  }
+
   /** Throws `RecordError` for a value that no draft can hold. */
   read(): Values {
     return this.#adapter.get()
@@ -220,9 +230,10 @@ export class ShownForm {
   }
 
   /** The app has filled the form, so it shows the record and her draft again. */
-  #restore(): undefined {
+  #restore(before: Values): undefined {
     const shown = this.#shown as Values
     if (!this.#mayRestore()) return
+    this.#listeners.filled(only(this.#seen, differences(before, this.#seen)))
     this.#caret.move(shown, shown)
     this.#draw(shown, true)
     this.#listeners.outdated()

@@ -45,10 +45,20 @@ export class Submits {
    * Otherwise only another run of the resolver can tell its work from the app's, which makes the result a promise.
    */
   outputOf(press: Press, argument: Values, isResolved: boolean): Values | Promise<Values> {
-    const given = folded(copyOf(argument, 'the argument of save()', true, { absent: undefined }))
+    const given = copied(argument)
     if (!this.#resolve || !this.#hasSubmitted) return outputOf(press, press.raw, given)
     if (isResolved || !needsResolver(press, given)) return outputOf(press, given, given)
     const changed = only(given, differences(press.raw, this.#now().raw))
     return this.#resolve().then((resolved = given) => outputOf(press, { ...resolved, ...changed }, given))
   }
+}
+
+/** A new record has no saved values to protect, so all that a resolver has made of the form goes out. */
+export function outputOfNew({ input }: Press, argument: Values, isResolved: boolean): Values {
+  const given = Object.entries(copied(argument)).filter(([, value]) => value !== undefined)
+  return copyOf({ ...(!isResolved && input), ...Object.fromEntries(given) }, 'the argument of save()')
+}
+
+function copied(argument: Values): Values {
+  return folded(copyOf(argument, 'the argument of save()', true, { absent: undefined }))
 }

@@ -3,7 +3,7 @@ import { typeOf } from '../../client/arguments.js'
 
 import { RecordError } from '../errors.js'
 
-import type { FormAdapter, HookForm, OpenRecord, RecordActions, RecordState, Records } from '../types.js'
+import type { FormAdapter, HookForm, OpenRecord, RecordActions, RecordId, RecordState, Records } from '../types.js'
 
 /** The state of a record with its actions. */
 export interface RecordView extends RecordState, RecordActions {}
@@ -13,10 +13,11 @@ interface FormRef {
   readonly current: HTMLFormElement | null
 }
 
-const opening: RecordState = {
+const opening: Omit<RecordState, 'id'> = {
   status: 'loading',
   mayEdit: false,
   draft: null,
+  unconfirmed: null,
   isStored: true,
   hasLock: false,
   isConnected: true,
@@ -33,6 +34,7 @@ const opening: RecordState = {
 const notOpen: RecordActions = {
   save: () => Promise.reject<never>(new RecordError('backend', 'The record has not loaded.')),
   discard() {},
+  async send() {},
   ask() {},
   withdraw() {},
   takeOver() {},
@@ -46,13 +48,17 @@ const notOpen: RecordActions = {
  * the ref of a `<form>` that the same render has, or `{ get, set, subscribe }`, which may be a new object in each render.
  * Never suspends, and needs no provider. Throws `TypeError` or `RangeError` for wrong arguments.
  */
-export function useRecord<V, I>(records: Records<V, I>, id: NoInfer<I>, form: NoInfer<FormAdapter<V>>): RecordView
 export function useRecord<V, I>(
   records: Records<V, I>,
-  id: NoInfer<I>,
+  id: NoInfer<I> | 'new',
+  form: NoInfer<FormAdapter<V>>,
+): RecordView
+export function useRecord<V, I>(
+  records: Records<V, I>,
+  id: NoInfer<I> | 'new',
   form: HookForm | HTMLFormElement | FormRef,
 ): RecordView
-export function useRecord<V, I>(records: Records<V, I>, id: I, form: object): RecordView {
+export function useRecord<V, I>(records: Records<V, I>, id: I | 'new', form: object): RecordView {
   if (typeof records?.open !== 'function')
     throw new TypeError(`records: expected the result of recordsOf(), got ${typeOf(records)}`)
   const latest = useRef(form as FormAdapter<V>)
@@ -97,9 +103,9 @@ export function useRecord<V, I>(records: Records<V, I>, id: I, form: object): Re
     () => opening,
   )
   return useMemo(() => {
-    const { save, discard, ask, withdraw, takeOver, handOver, decline, answer } = record
-    return { ...state, save, discard, ask, withdraw, takeOver, handOver, decline, answer }
-  }, [record, state])
+    const { save, discard, send, ask, withdraw, takeOver, handOver, decline, answer } = record
+    return { id: id as RecordId, ...state, save, discard, send, ask, withdraw, takeOver, handOver, decline, answer }
+  }, [id, record, state])
 }
 
 function formIn(given: object): object | null {
