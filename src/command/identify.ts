@@ -8,7 +8,7 @@ const answerBytesMax = 64 * 1024
 
 export const identifyHelp = `  --identify URL       lets in only pages that are logged in: sends each one's
                        Cookie and Authorization there. Status 200 with the JSON
-                       { user, name, space? } is a login, and 401 or 403 is none
+                       { user, name, space } is a login, and 401 or 403 is none
                                                                   COMITY_IDENTIFY
                        The secrets of rooms follow from a key     COMITY_LOGIN_KEY, default
                                                                   login.key beside the mailboxes`

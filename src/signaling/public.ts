@@ -28,8 +28,8 @@ export interface Login {
   readonly user: string | number | bigint
   /** Her colleagues see its first 64 characters. */
   readonly name: string
-  /** The id of her company or team, which has rooms of its own. Leave it out if all accounts share their rooms. */
-  readonly space?: string | number | bigint
+  /** The id of her company or team, which has rooms of its own. Null if all accounts share their rooms. */
+  readonly space: string | number | bigint | null
 }
 /** Gives the login of a request, or null without one. */
 export type Identify = (

@@ -12,6 +12,8 @@ export const identifyWithinMs = 5_000
 const reportEveryMs = 60_000
 /** A longer name is cut to this many code units, which is what a page shows. */
 const nameMax = 64
+/** A field that may be meant as `space`. Only a plain name fits, since an error repeats it. */
+const likeSpace = /^\w{0,16}(space|company|tenant|org|team)\w{0,16}$/i
 
 export const noLoginMessage = 'this page is not logged in, or its account is not one of this room'
 export const noStampMessage = 'this server has logins: open the room with openRoom(name, { login: true })'
@@ -96,14 +98,23 @@ export function hasStamp(token: string | undefined): token is string {
 export function checkLogin(answer: unknown): Person | null {
   if (answer === null || answer === undefined || answer === false) return null
   if (typeof answer !== 'object' || Array.isArray(answer))
-    throw new TypeError(`identify: expected { user, name, space? } or null, got ${kindOf(answer)}`)
+    throw new TypeError(`identify: expected { user, name, space } or null, got ${kindOf(answer)}`)
   const fields = answer as Readonly<Record<string, unknown>>
   const { name } = fields
   const user = idOf(fields['user'], 'identify: user')
   if (typeof name !== 'string') throw new TypeError(`identify: name: expected a string, got ${kindOf(name)}`)
-  // A misspelt column gives `space: undefined`, which would put all companies into one room.
-  const space = 'space' in fields ? idOf(fields['space'], 'identify: space') : ''
-  return { user, name: name.slice(0, nameMax).replace(/\p{Surrogate}/gu, ''), space }
+  return { user, name: name.slice(0, nameMax).replace(/\p{Surrogate}/gu, ''), space: spaceOf(fields) }
+}
+
+/** Only null is the single space. A misspelt field or column would otherwise put all companies into one room. */
+function spaceOf(fields: Readonly<Record<string, unknown>>): string {
+  const { space } = fields
+  if (space !== undefined) return space === null ? '' : idOf(space, 'identify: space')
+  const near = Object.keys(fields).find((key) => key !== 'space' && likeSpace.test(key))
+  const hint = near ? `. The answer has ${near}: give that as space if it is this id` : ''
+  throw new TypeError(
+    `identify: space: expected the id of the account's company or team, or null if all accounts share their rooms${hint}`,
+  )
 }
 
 /** The id of an account or a space as text. Throws a `TypeError` that begins with `path`. */
