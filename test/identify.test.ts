@@ -60,6 +60,9 @@ it('[W9] behind nginx, a backend in Python decides who enters which room', { tim
   expect([(await list('ann')).ids, (await list('eve')).refused]).toEqual([[], 'unauthorized'])
   await expect(accountAt(url, { ...as('ann'), origin: 'https://other.example' })).rejects.toThrow('lets in no pages')
 
+  const forged = { 'x-forwarded-host': 'other.example', 'x-forwarded-proto': 'https', 'x-forwarded-for': '192.0.2.1' }
+  expect((await accountAt(url, { ...as('echo'), ...forged })).name).toBe('127.0.0.1 http 127.0.0.1')
+
   await expect(accountAt(url, as('broken'))).rejects.toThrow('could not check the login')
   await expect
     .poll(() => signal.output.stderr, { timeout: 30_000 })
