@@ -257,7 +257,7 @@ const server: readonly RoomMutant[] = [
   {
     name: 'logins: a fault of the hook ends a login',
     file: 'signaling/server/login-seats.ts',
-    find: '.catch(() => seat.user)',
+    find: '.catch(() => undefined)',
     replace: '.catch(() => null)',
     cites: ['W10'],
     tests: { files: ['src/signaling/server/logins.test.ts'], title: 'each minute' },

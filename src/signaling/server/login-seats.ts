@@ -9,6 +9,8 @@ import { keyOf, timerSlackMs } from './users.js'
 
 /** The time between two checks of an open socket's login, ms. */
 export const recheckEveryMs = 60_000
+/** A browser is removed at a fault that follows so many failed routine checks in a row. A backend's deploy takes less. */
+const faultsMax = 10
 /** The most browsers without a socket that the server remembers: twice the sockets of a full server. */
 const absentMax = 10_000
 
@@ -25,6 +27,8 @@ interface Seat extends Device {
   readonly lifts: number | undefined
   readonly timer: NodeJS.Timeout
   hasEntered: boolean
+  /** The routine checks that have failed since the hook's last answer. */
+  faults: number
 }
 
 export class LoginSeats {
@@ -33,6 +37,8 @@ export class LoginSeats {
   readonly #seats = new Map<Connection, Seat>()
   /** By room and key, the oldest first. Such a browser may still have direct links. */
   readonly #absent = new Map<string, Device>()
+  /** The seats whose socket has ended during faults. Their checks go on, since such a page cannot enter and keeps its links. */
+  readonly #doubted = new Set<Seat>()
   readonly #cutTimers = new Set<NodeJS.Timeout>()
   #rechecks = 0
 
@@ -56,9 +62,10 @@ export class LoginSeats {
     if (!connection.open) return null
     const key = keyOf(JSON.stringify([user, browserId]))
     const lifts = removals.find((removal) => removal.user === key)?.endsAt
-    const timer = setInterval(() => void this.#ask(seat), recheckEveryMs).unref()
-    const seat: Seat = { room, user, key, connection, request, lifts, timer, hasEntered: false }
+    const timer = setInterval(() => void this.#askRoutinely(seat), recheckEveryMs).unref()
+    const seat: Seat = { room, user, key, connection, request, lifts, timer, hasEntered: false, faults: 0 }
     this.#seats.set(connection, seat)
+    for (const old of this.#doubted) if (old.room === room && old.key === key) this.#endChecks(old)
     // The hook may have read the app's records just before a logout.
     if (rechecks !== this.#rechecks) void this.#ask(seat)
     return null
@@ -78,9 +85,11 @@ export class LoginSeats {
   closed(connection: Connection): void {
     const seat = this.#seats.get(connection)
     if (!seat) return
-    const { room, user, key, timer } = seat
-    clearInterval(timer)
+    const { room, user, key } = seat
     this.#seats.delete(connection)
+    const isDoubted = seat.faults > 0 && !this.#seats.values().some((other) => other.room === room && other.key === key)
+    if (isDoubted) this.#doubted.add(seat)
+    else this.#endChecks(seat)
     this.#absent.delete(room + key)
     this.#absent.set(room + key, { room, user, key })
     const [oldest = ''] = this.#absent.keys()
@@ -111,13 +120,33 @@ export class LoginSeats {
 
   close(): void {
     for (const timer of this.#cutTimers) clearTimeout(timer)
-    for (const { timer } of this.#seats.values()) clearInterval(timer)
+    for (const seat of [...this.#seats.values(), ...this.#doubted]) this.#endChecks(seat)
   }
 
-  /** A fault of the hook ends no login. */
-  async #ask(seat: Seat): Promise<void> {
-    const user = await this.#logins.userAt(seat.request, seat.room).catch(() => seat.user)
+  /** Resolves with false for a fault of the hook, which ends no login. */
+  async #ask(seat: Seat): Promise<boolean> {
+    const user = await this.#logins.userAt(seat.request, seat.room).catch(() => undefined)
+    if (user === undefined) return false
+    seat.faults = 0
+    if (this.#doubted.has(seat)) this.#endChecks(seat)
     if (user === null) await this.#remove(seat)
+    return true
+  }
+
+  /** A hook may throw for good, as for an expired token. Closing the socket alone would leave the page its direct links. */
+  async #askRoutinely(seat: Seat): Promise<void> {
+    if (await this.#ask(seat)) return
+    seat.faults += 1
+    if (seat.faults <= faultsMax) return
+    this.#endChecks(seat)
+    await this.#remove(seat)
+  }
+
+  /** Without faults, the end of its socket does not make it a doubted one. */
+  #endChecks(seat: Seat): void {
+    clearInterval(seat.timer)
+    seat.faults = 0
+    this.#doubted.delete(seat)
   }
 
   /** A backend that is lost closes all sockets itself. */

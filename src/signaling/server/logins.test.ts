@@ -160,6 +160,68 @@ it('[W10] each minute it asks again: a fault ends no login, and a move to anothe
   await desk.closed
 })
 
+/** Ben and Ann's desk are in the room. While `failing` has a cookie, the hook throws for it. */
+async function setUpFaults() {
+  vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  // No ping of the server falls into these minutes, which pass before a pong could arrive.
+  const app = await setUp({ limits: { pingMs: 3_600_000 } })
+  const failing = new Set<unknown>()
+  app.identify.mockImplementation(({ headers: { cookie } }) => {
+    if (failing.has(cookie)) throw new Error('the token has expired')
+    return app.sessions.get(cookie)
+  })
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+  const [bens, desk] = [await app.enter('ben'), await app.enter('desk')]
+  const { user } = await bens.take('peer-entered')
+  const pass = (minutes: number) => vi.advanceTimersByTimeAsync(minutes * recheckEveryMs)
+  return { ...app, failing, bens, desk, user, pass }
+}
+
+it('[W10] after 10 minutes of faults the page dials again, and its colleagues cut it until it is back', async () => {
+  const { server, sessions, enter, failing, bens, desk, user, pass } = await setUpFaults()
+  failing.add('desk')
+  await pass(10)
+  for (let count = 0; count < 20; count++) await server.recheck(1)
+  expect([await desk.ping(), await bens.ping()]).toEqual(['pong', 'pong'])
+  await pass(1)
+  expect(await bens.take('removal')).toEqual({ type: 'removal', user, ms: 4_000 })
+  expect((await desk.closed).code).toBe(4_000)
+  expect((await enter('desk', 'desk', 'phone')).answer).toMatchObject({ type: 'error', code: 'server-error' })
+  sessions.set('renewed', ann)
+  expect((await enter('renewed', 'desk')).answer).toMatchObject({ type: 'entered', removals: [] })
+})
+
+it('[W10] one answer between faults begins the 10 minutes anew', async () => {
+  const { failing, bens, desk, pass } = await setUpFaults()
+  for (let round = 0; round < 2; round++) {
+    failing.add('desk')
+    await pass(9)
+    failing.clear()
+    await pass(1)
+  }
+  expect([await desk.ping(), await bens.ping()]).toEqual(['pong', 'pong'])
+})
+
+it.each([
+  ['is cut all the same', 'never', 'removal'],
+  ['stays if it enters again', 'after', 'pong'],
+  ['stays if its browser has a newer socket', 'before', 'pong'],
+])('[W10] a page whose socket ends during the faults %s', async (_, returns, heard) => {
+  const { server, identify, enter, failing, bens, desk, pass } = await setUpFaults()
+  failing.add('desk')
+  await pass(5)
+  if (returns === 'before') await enter('phone', 'desk')
+  const { connections } = server.metrics()
+  await desk.close()
+  await expect.poll(() => server.metrics().connections, { timeout: 30_000 }).toBe(connections - 1)
+  if (returns === 'after') await enter('phone', 'desk')
+  await pass(6)
+  expect(await bens.ping()).toBe(heard)
+  identify.mockClear()
+  await pass(1)
+  expect(identify.mock.calls.map(([{ headers }]) => headers['cookie'])).not.toContain('desk')
+})
+
 it('[W9] a hook that hangs is a fault after 5 s', async () => {
   vi.useFakeTimers()
   const onFault = vi.fn()
@@ -196,15 +258,33 @@ it.each([
   ['identify: user', { ...ann, user: '\ud800' }],
   ['identify: name', { user: 1 }],
   ['identify: space', { ...ann, space: undefined }],
-  ['identify: space', { ...ann, space: null }],
+  ['identify: space', { user: 1, name: 'Ann' }],
   ['identify: space', { ...ann, space: '' }],
 ])('a malformed answer is a TypeError that begins with %j', (start, answer) => {
   expect(() => checkLogin(answer)).toThrow(TypeError)
   expect(() => checkLogin(answer)).toThrow(new RegExp(`^${start}`))
 })
 
+it.each(['company', 'Space', 'tenant_id', 'orgId'])('an answer with %s in place of `space` is told so', (key) => {
+  const check = () => checkLogin({ user: 1, name: 'Ann', 'team of ann@acme.example': 1, [key]: 'acme' })
+  expect(check).toThrow(`or null if all accounts share their rooms. The answer has ${key}: give that as space`)
+  expect(check).not.toThrow('acme')
+})
+
+it('[W9] `space: null` has the secret and the stamp that release f806b4ce gave without a space', async () => {
+  const identify = () => ({ user: 7, name: 'Ann', space: null })
+  const logins = new Logins({ identify, key: () => 'k'.repeat(32), onFault: vi.fn() })
+  expect(await logins.accountOf({ url: '/', headers: {}, token: undefined }, 'crm')).toEqual({
+    user: '7',
+    name: 'Ann',
+    space: '',
+    secret: 'b3aecda0098ac88f2dbd42878b6d78e1fb784450',
+    stamp: '6e3c975d7e979eef7781ad891c59c5ac',
+  })
+})
+
 it('a long name is cut between two characters, and other fields stay on the server', () => {
-  const answer = { user: 2n ** 60n, name: `${'x'.repeat(63)}😀`, password: 'sesame' }
+  const answer = { user: 2n ** 60n, name: `${'x'.repeat(63)}😀`, space: null, password: 'sesame' }
   expect(checkLogin(answer)).toEqual({ user: '1152921504606846976', name: 'x'.repeat(63), space: '' })
 })
 
