@@ -1,10 +1,12 @@
 /** What needs no workerd. `test/cloudflare` has the rest. */
 import { afterEach, expect, it, vi } from 'vitest'
+import { roomKeysOf } from '../shared/secret.js'
 import { defaultSignalingLimits } from '../signaling/server/limits.js'
+import { Logins } from '../signaling/server/logins.js'
 import { pingFrame } from '../signaling/stream-frame.js'
 import { enterMessage } from '../signaling/test-kit.js'
 import { createServerObject, deleteMailbox, worker } from './index.js'
-import { readOptions } from './options.js'
+import { readOptions, type ServerObjectOptions } from './options.js'
 import { isUnkept, startSignaling } from './signaling.js'
 import { WorkerSocket } from './socket.js'
 
@@ -159,6 +161,35 @@ it.each([
   vi.clearAllTimers()
   vi.setSystemTime(deployedAt + laterMs)
   expect('unsureMs' in visit('ben').answer).toBe(waits)
+})
+
+it('[W10] sends a page back after 10 minutes of faults, and leaves no timer', async () => {
+  const identify = vi.fn(() => ({ user: 7, name: 'Ann', space: null }))
+  const logins = new Logins({ identify, key: () => 'key', onFault: () => {} })
+  const { secret, stamp } =
+    (await logins.accountOf({ url: '/', headers: {}, token: undefined }, 'crm')) ?? expect.fail()
+  const { address } = (await roomKeysOf('crm', secret)) ?? expect.fail()
+  vi.useFakeTimers()
+  const { raw, socket, fire } = openSocket()
+  const notes = { readNote: () => '', writeNote: () => {} }
+  const service = startSignaling(notes, readOptions({ identify }), () => {}, undefined, logins)
+  service.accept(socket, { url: '/signal', headers: {}, address: '127.0.0.1' })
+  fire('message', { data: JSON.stringify(enterMessage(address, 'ann', { token: stamp, admission: true })) })
+  await vi.advanceTimersByTimeAsync(0)
+  identify.mockImplementation(() => expect.fail('the token has expired'))
+  for (let minute = 0; minute < 11; minute++) {
+    expect(raw.close).not.toHaveBeenCalled()
+    fire('message', { data: JSON.stringify({ type: 'ping' }) })
+    await vi.advanceTimersByTimeAsync(60_000)
+  }
+  expect(raw.close.mock.calls).toEqual([[4_000, 'the server checks this page again']])
+  await vi.advanceTimersByTimeAsync(120_000)
+  expect(vi.getTimerCount()).toBe(0)
+})
+
+it('with `identify`, one address may have the mailbox requests of an office', () => {
+  const requestsOf = (options: ServerObjectOptions) => readOptions(options).mailboxLimits.addressRequests
+  expect([requestsOf({}), requestsOf({ identify: vi.fn() })]).toEqual([128, 512])
 })
 
 it('[X16] knows the rooms of keepers without a run, and vouches for none if its storage fails', () => {

@@ -4,6 +4,7 @@ import {
   defaultMailboxLimits,
   type Limits,
   type MailboxLimits,
+  withLogins,
 } from '../signaling/mailbox/limits.js'
 import type { Authorize, IceServer, Identify } from '../signaling/public.js'
 import { IceOffer } from '../signaling/server/ice.js'
@@ -66,7 +67,7 @@ export function readOptions(options: ServerObjectOptions): Settings {
     identify,
     ice: new IceOffer(iceServers, undefined, limits.turnCredentialMs),
     limits,
-    mailboxLimits: completeMailboxLimits(mailbox.limits, mailboxDefaults),
+    mailboxLimits: completeMailboxLimits(mailbox.limits, identify ? withLogins(mailboxDefaults) : mailboxDefaults),
     revocable: isRevocable(options, true),
   }
 }

@@ -56,6 +56,7 @@ export const refusals = {
   'address-full': 4008,
   'relay-quota': 4009,
   'socket-full': 4010,
+  'account-full': 4011,
 } as const
 export type Refusal = keyof typeof refusals
 export const refusalNames = Object.keys(refusals) as readonly Refusal[]

@@ -52,7 +52,7 @@ export interface MailboxLimits {
   transferBytes?: number
   /** The requests under way. Default: 1,024. */
   requests?: number
-  /** The requests under way of one network address. Default: 128. */
+  /** The requests under way of one network address. Default: 128, and 512 with `identify`. */
   addressRequests?: number
 }
 
@@ -83,6 +83,11 @@ export const defaultMailboxLimits: Limits = {
   requests: 1_024,
   // Two for each connection that signaling allows an address.
   addressRequests: 128,
+}
+
+/** The defaults of a server with `identify`. Each request waits for the hook there, and pages also ask for their login. */
+export function withLogins(defaults: Limits): Limits {
+  return { ...defaults, addressRequests: defaults.requests / 2 }
 }
 
 /** Throws TypeError for an unknown name, and RangeError for a value that is no positive integer. */

@@ -1,4 +1,4 @@
-/** What each network address takes of the server: sockets, rooms, and frames on shared sockets. */
+/** What each network address, or account, takes of the server: sockets, rooms, and frames on shared sockets. */
 import { TokenBucket } from '../bucket.js'
 import type { SignalingLimits } from './limits.js'
 

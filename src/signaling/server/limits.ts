@@ -5,7 +5,12 @@ import { frameBytesMax, peersListMax } from '../protocol.js'
 export interface SignalingLimits {
   /** Open sockets in all. The rooms of a page share one. */
   connections: number
-  /** Open connections of one IPv4 address or IPv6 /64. Tabs behind one NAT share it. */
+  /**
+   * Open connections of one IPv4 address or IPv6 /64. Tabs behind one NAT share it.
+   *
+   * With `identify` it counts those of one account, as `roomsPerAddress` and the relay's quota of an address do. An
+   * address may then have four times as many connections that have not shown a login yet.
+   */
   connectionsPerAddress: number
   /** The rooms that share one socket. A page with more opens another socket. */
   roomsPerSocket: number
@@ -59,7 +64,7 @@ export interface SignalingLimits {
   /** The same for one address, over all its rooms. */
   relayAddressBytesPerSecond: number
   relayAddressBytesBurst: number
-  /** STUN answers each second: in all, and to one address. Further requests are dropped. */
+  /** STUN answers each second: in all, and to one address, whose default is 800 with `identify`. Further requests are dropped. */
   stunPerSecond: number
   stunAddressPerSecond: number
   /** How long TURN credentials are valid, ms. Clients get new ones after half of that time. */
@@ -68,6 +73,12 @@ export interface SignalingLimits {
 
 /** The rooms of an address for each of its connections. By default one address can then take a quarter of all rooms. */
 const roomsPerConnection = 4
+
+/**
+ * With `identify`, an address gets this many times its usual share of what comes before a login is known. That is
+ * enough for an office whose tabs all load at once, and still bounds a stranger.
+ */
+export const officeFactor = 4
 
 export const defaultSignalingLimits: Readonly<SignalingLimits> = {
   connections: 5_000,
@@ -104,8 +115,9 @@ const timerMsMax = 2 ** 31 - 1
  * Throws TypeError for an unknown name and RangeError for a value that is not a positive finite
  * number.
  */
-export function completeLimits(given: Partial<SignalingLimits> = {}): SignalingLimits {
+export function completeLimits(given: Partial<SignalingLimits> = {}, hasLogins = false): SignalingLimits {
   const limits = { ...defaultSignalingLimits }
+  if (hasLogins) limits.stunAddressPerSecond *= officeFactor
   for (const [name, value] of Object.entries(given)) {
     if (!Object.hasOwn(limits, name)) throw new TypeError(`limits.${name}: unknown limit`)
     if (value === undefined) continue

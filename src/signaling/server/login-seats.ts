@@ -22,6 +22,7 @@ interface Device {
 }
 
 interface Seat extends Device {
+  readonly account: string
   readonly connection: Connection
   readonly request: AuthorizeRequest
   readonly lifts: number | undefined
@@ -54,16 +55,18 @@ export class LoginSeats {
     // Read before the hook runs. Only an answer that was asked for after a removal takes it back.
     const removals = await this.#backend.removalsOf(room)
     const rechecks = this.#rechecks
-    const user = await this.#logins.userAt(request, room)
-    if (user === null) {
+    const person = await this.#logins.userAt(request, room)
+    if (person === null) {
       connection.send({ type: 'removed', ms: leaveWithinMs })
       return noLoginMessage
     }
     if (!connection.open) return null
+    const { user, space } = person
+    const account = JSON.stringify([space, user])
     const key = keyOf(JSON.stringify([user, browserId]))
     const lifts = removals.find((removal) => removal.user === key)?.endsAt
     const timer = setInterval(() => void this.#askRoutinely(seat), recheckEveryMs).unref()
-    const seat: Seat = { room, user, key, connection, request, lifts, timer, hasEntered: false, faults: 0 }
+    const seat: Seat = { room, user, key, account, connection, request, lifts, timer, hasEntered: false, faults: 0 }
     this.#seats.set(connection, seat)
     for (const old of this.#doubted) if (old.room === room && old.key === key) this.#endChecks(old)
     // The hook may have read the app's records just before a logout.
@@ -77,6 +80,11 @@ export class LoginSeats {
     return seat && { user: seat.key, lifts: seat.lifts }
   }
 
+  /** Names the account of a connection that has passed `check`. Two spaces may have the same `user`. It equals no network address. */
+  accountOf(connection: Connection): string | undefined {
+    return this.#seats.get(connection)?.account
+  }
+
   entered({ connection }: Member): void {
     const seat = this.#seats.get(connection)
     if (seat) seat.hasEntered = true
@@ -87,7 +95,8 @@ export class LoginSeats {
     if (!seat) return
     const { room, user, key } = seat
     this.#seats.delete(connection)
-    const isDoubted = seat.faults > 0 && !this.#seats.values().some((other) => other.room === room && other.key === key)
+    const isDoubted =
+      seat.faults > 0 && ![...this.#seats.values()].some((other) => other.room === room && other.key === key)
     if (isDoubted) this.#doubted.add(seat)
     else this.#endChecks(seat)
     this.#absent.delete(room + key)
@@ -125,11 +134,11 @@ export class LoginSeats {
 
   /** Resolves with false for a fault of the hook, which ends no login. */
   async #ask(seat: Seat): Promise<boolean> {
-    const user = await this.#logins.userAt(seat.request, seat.room).catch(() => undefined)
-    if (user === undefined) return false
+    const person = await this.#logins.userAt(seat.request, seat.room).catch(() => undefined)
+    if (person === undefined) return false
     seat.faults = 0
     if (this.#doubted.has(seat)) this.#endChecks(seat)
-    if (user === null) await this.#remove(seat)
+    if (person === null) await this.#remove(seat)
     return true
   }
 

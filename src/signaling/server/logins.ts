@@ -19,7 +19,7 @@ export const noLoginMessage = 'this page is not logged in, or its account is not
 export const noStampMessage = 'this server has logins: open the room with openRoom(name, { login: true })'
 
 /** A checked answer of `identify`. `space` is empty in an app that has none. */
-type Person = Pick<Account, 'user' | 'name' | 'space'>
+export type Person = Pick<Account, 'user' | 'name' | 'space'>
 
 export interface LoginsOptions {
   readonly identify: Identify
@@ -46,14 +46,14 @@ export class Logins {
   }
 
   /**
-   * The user of a page at that address. Null unless the request has a login, and its token begins with the stamp that
+   * The person of a page at that address. Null unless the request has a login, and its token begins with the stamp that
    * this user has got for that address in the present space. Rejects with `MailboxRefusal` if the hook fails.
    */
-  async userAt({ url, headers, token }: AuthorizeRequest, address: string): Promise<string | null> {
+  async userAt({ url, headers, token }: AuthorizeRequest, address: string): Promise<Person | null> {
     if (!hasStamp(token)) return null
     const person = await this.#identify({ url, headers, token: token.slice(stampLength) || undefined })
     const stamp = Buffer.from(token.slice(0, stampLength), 'hex')
-    return person && timingSafeEqual(stamp, this.#stampOf(person, address)) ? person.user : null
+    return person && timingSafeEqual(stamp, this.#stampOf(person, address)) ? person : null
   }
 
   #stampOf({ user, space }: Person, address: string): Buffer {

@@ -11,6 +11,7 @@ const messageMax = 200
 
 const remedies: Partial<Record<Refusal, string>> = {
   'address-full': 'If many users share one router, raise the limit connectionsPerAddress or roomsPerAddress',
+  'account-full': 'With identify, the limits connectionsPerAddress and roomsPerAddress count for each account',
   'server-full': 'The limits are connections and rooms, and those of the keeper',
   'room-full': 'The limit is peersPerRoom',
   'relay-quota': 'The limits are relayBytesPerSecond and relayAddressBytesPerSecond',

@@ -22,11 +22,14 @@ export interface Excess {
 
 export class RelayQuotas {
   readonly #limits: SignalingLimits
+  readonly #sender: string
   readonly #rooms = new WeakMap<object, TokenBucket>()
   /** A bucket outlives its connections, or dialing again would fill it. */
   readonly #addresses = new Map<string, TokenBucket>()
 
-  constructor(limits: SignalingLimits) {
+  /** `sender` says what the addresses of `take` stand for. */
+  constructor(limits: SignalingLimits, sender: 'network address' | 'account' = 'network address') {
+    this.#sender = sender
     this.#limits = limits
   }
 
@@ -48,7 +51,7 @@ export class RelayQuotas {
     const quota =
       waitMs === ofRoom.waitMs(now)
         ? this.#describe('room', 'relayBytesPerSecond')
-        : this.#describe('network address', 'relayAddressBytesPerSecond')
+        : this.#describe(this.#sender, 'relayAddressBytesPerSecond')
     return { ...quota, isRefused, waitMs: Math.min(waitMs, debtMsMax) }
   }
 
