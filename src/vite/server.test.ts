@@ -86,7 +86,9 @@ it.skipIf(process.platform === 'win32')(
 )
 
 it('with `identify`, dev and preview give an account only to their own pages', async () => {
-  const plugin = comity({ identify: ({ headers }) => headers['cookie'] === 'ann' && { user: 7, name: 'Ann', space: null } })
+  const plugin = comity({
+    identify: ({ headers }) => headers['cookie'] === 'ann' && { user: 7, name: 'Ann', space: null },
+  })
   const config = { ...configOf(newFolder(), {}), plugins: [plugin] }
   for (const server of [await (await createServer(config)).listen(), await preview(config)]) {
     onTestFinished(() => server.close())
