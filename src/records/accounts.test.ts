@@ -20,7 +20,7 @@ it.each(['ben', 'eve'])('shows %s no draft, takes no typing, and goes on when sh
     { mayEdit: false, draft: null },
     undefined,
   ])
-  expect(ann.form.values).toEqual({})
+  expect(Object.values(ann.form.values).filter(Boolean)).toEqual([])
   ann.type({ name: 'His' })
   ann.record.discard()
   await expect(ann.save()).rejects.toMatchObject({ reason: 'login' })

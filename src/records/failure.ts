@@ -24,9 +24,15 @@ function answerOf(error: unknown): Partial<Response> & { readonly data?: unknown
   return [response, context, meta?.response].find((one) => one?.headers) ?? Object(error)
 }
 
+/** An app may throw the whole result of a call of Supabase. */
+function detailsOf(error: unknown): { readonly code?: string; readonly details?: string } {
+  return Object(Object(error).error ?? error)
+}
+
 /** The HTTP status of a `Response`, or of an error of the usual clients. A redirect to a page counts as 401. */
 export function statusOf(error: unknown): number | undefined {
-  const { status, statusCode, response, data, code = '' } = Object(error)
+  const { status, statusCode, response, data } = Object(error)
+  const { code = '' } = detailsOf(error)
   const answer = answerOf(error)
   const isPage = answer.headers?.get?.('content-type')?.includes('html')
   if (answer.type === 'opaqueredirect' || (answer.redirected && isPage && Number(answer.status) < 500)) return 401
@@ -44,7 +50,7 @@ export function statusOf(error: unknown): number | undefined {
 
 /** True if the backend has no such record. */
 export function isMissing(error: unknown): boolean {
-  const { code, details } = Object(error)
+  const { code, details = '' } = detailsOf(error)
   return code === 'PGRST116' ? / 0 rows/.test(details) : [404, 410].includes(statusOf(error) ?? 0)
 }
 

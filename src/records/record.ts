@@ -16,6 +16,7 @@ import { ShownForm } from './form/shown-form.js'
 import { outputOfNew } from './form/submits.js'
 import { newId } from './ids.js'
 import type { NewDrafts } from './new-drafts.js'
+import { folded } from './paths.js'
 import { withoutSecrets, withSecretsOf } from './secrets.js'
 import type { Sender } from './sender.js'
 import { datesIn } from './spelling.js'
@@ -23,7 +24,18 @@ import { pauseAfter, type Surroundings, whenWoken } from './surroundings.js'
 import { Turn } from './turn.js'
 import type { OpenRecord, RecordId, RecordState, SaveOutcome } from './types.js'
 import type { Typing } from './typing.js'
-import { differences, encode, isAlike, isGroup, only, pick, type Values, without } from './values.js'
+import {
+  copyOf,
+  differences,
+  encode,
+  isAlike,
+  isGroup,
+  only,
+  pick,
+  type Values,
+  withMembers,
+  without,
+} from './values.js'
 import { applied } from './walk.js'
 
 /** What all records of a kind share. */
@@ -92,7 +104,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     )
     this.#blank = before?.blank ?? this.#form.read()
     uses.set(form, { record: this, blank: this.#blank })
-    if (before) this.#form.clear(before.blank)
+    if (before) this.#form.clear(before.blank, before.record.#form.shown)
     if (this.#isNew) this.#status = 'ready'
     if (this.#isNew) this.#saved = { values: this.#blank, version: null }
     this.#useKey(this.#isNew ? parts.newDrafts.make() : `${id}`)
@@ -272,7 +284,12 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
   /** What the app puts into the form of a new record are its first values. */
   readonly #prefill = (values: Values): void => {
     if (!this.#isNew) return
-    this.#saved = { values: { ...this.#saved?.values, ...values }, version: null }
+    const blank = this.#saved?.values ?? {}
+    try {
+      this.#saved = { values: withMembers(blank, folded(copyOf(values, 'the form', true))), version: null }
+    } catch {
+      // The next look at the form names the value that no draft can hold.
+    }
     queueMicrotask(() => this.#show())
   }
 

@@ -183,6 +183,8 @@ export class Sender {
     this.#underWay.add(key)
     try {
       if (isRetry && isNewKey(key) && !(await newDrafts.maySend(key))) return 'waiting'
+      // The banner promises a save as soon as it has failed.
+      if (!isRetry) await this.#drafts.flush(key)
       const run = (): Promise<SaveOutcome> => this.#run(key, isRetry)
       const outcome = await surroundings.exclusively(`comity:records/${this.#kind}/${key}`, run)
       if (outcome === 'conflict') await this.#drafts.flush(key)

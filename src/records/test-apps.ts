@@ -12,6 +12,8 @@ import { RecordBanner, useRecord } from './react/index.js'
 export type Values = Record<string, unknown>
 
 export interface Layout {
+  /** True for the form of a new record. */
+  isNew?: boolean
   /** The attributes of each control, by its name. The types `textarea` and `select` are elements. */
   controls: Record<string, Record<string, string | boolean>>
   /** The controls of each row of `contacts`, which then has Add and Remove. */

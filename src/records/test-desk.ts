@@ -89,6 +89,7 @@ export function recordsFor(backend: Pick<ReturnType<typeof backendOf>, 'load' | 
   const calls = {
     load: () => whileOpen(backend.load()),
     save: (id: unknown, values: Values, version: unknown) => whileOpen(backend.save(id, values, version)),
+    create: async (values: Values) => ({ id: 1, ...(await whileOpen(backend.save(1, values, 1))) }),
   }
   // Node's own locks would outlast a page that has gone.
   const inTurn = createTurns()
@@ -96,6 +97,7 @@ export function recordsFor(backend: Pick<ReturnType<typeof backendOf>, 'load' | 
   const all = createRecords(new Promise(() => {}), Promise.resolve(place), 'customer', calls, surroundings)
   const records = {
     ...all,
+    state,
     close() {
       isOpen = false
       all.close()
@@ -191,7 +193,15 @@ export async function planDesk(mount: Mount, start: Values, layout: Layout) {
     leave()
     await nextTask()
     element = document.body.appendChild(document.createElement('div'))
-    app = mount({ ...layout, ...changes, element, records, data: cached ?? backend.values, saving })
+    const asNew = { ...records, open: (_: unknown, form: never) => records.open('new', form) }
+    app = mount({
+      ...layout,
+      ...changes,
+      element,
+      records: layout.isNew ? (asNew as never) : records,
+      data: cached ?? backend.values,
+      saving,
+    })
     if (cached) app.fill(cached)
     await eventually(() => expect(app?.record.status).not.toBe('loading'))
     await nextTask()
@@ -221,6 +231,11 @@ export async function planDesk(mount: Mount, start: Values, layout: Layout) {
       return app as App
     },
     save: async () => (await submit())(),
+    /** The browser gets another login, or hers again. */
+    async setLogin(state: DraftState): Promise<void> {
+      records.state.set(state)
+      await nextTask()
+    },
     /** The app's query answers with the record, or with other data. */
     async refetch(data = backend.values): Promise<void> {
       await nextTask()

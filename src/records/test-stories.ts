@@ -192,6 +192,38 @@ export function itKeepsHerWork(mount: Mount, hasNames = true): void {
     }
   })
 
+  it('is blank while another account has the browser, and has her draft again afterwards', async () => {
+    const ann = await sit()
+    await ann.set('name', 'Acme Ltd')
+    await ann.set('contacts.1.phone', '200')
+    await ann.setLogin('other')
+    const shown = () => [...document.querySelectorAll('input')].map(({ value }) => value)
+    await eventually(() => expect(shown().join()).not.toMatch(/Acme Ltd|200/))
+    await ann.refetch()
+    await ann.setLogin('present')
+    await ann.shows('name', 'Acme Ltd')
+    await ann.shows('contacts.1.phone', '200')
+    expect(await ann.save()).toBe('saved')
+    expect(ann.backend.values).toEqual({ ...acme, name: 'Acme Ltd', contacts: [al, { ...bo, phone: '200' }, cy] })
+  })
+
+  it("makes a new record of the app's first values, her typing and her row, and then changes that record", async () => {
+    const ann = await sit({ name: '', phone: '', contacts: [] }, { ...customer, isNew: true })
+    await ann.refetch({ name: '', phone: '020', contacts: [] })
+    await ann.shows('phone', '020')
+    await ann.set('name', 'Birch')
+    await ann.press('Add')
+    await ann.set('contacts.0.name', 'Al')
+    expect(await ann.save()).toBe('saved')
+    await ann.becomes({ id: 1, draft: null })
+    await ann.set('contacts.0.phone', '11')
+    expect(await ann.save()).toBe('saved')
+    expect(ann.backend.writes).toMatchObject([
+      { name: 'Birch', phone: '020', contacts: [{ name: 'Al' }] },
+      { name: 'Birch', phone: '020', contacts: [{ id: 101, name: 'Al', phone: '11' }] },
+    ])
+  })
+
   it('keeps her number with its contact when a colleague deletes the row above', async () => {
     const ann = await sit()
     await ann.set('contacts.1.phone', '200')

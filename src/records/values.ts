@@ -65,6 +65,13 @@ export function without<T>(values: Readonly<Record<string, T>>, fields: readonly
   return Object.fromEntries(Object.entries(values).filter(([field]) => !fields.includes(field)))
 }
 
+/** `values` with the members of `more` on top, at any depth. */
+export function withMembers(values: Values, more: Values): Values {
+  const deep = (one: unknown, name: string): unknown =>
+    isGroup(one) && isGroup(values[name]) ? withMembers(values[name], one) : one
+  return { ...values, ...mapFields(more, deep) }
+}
+
 /** Equal, apart from what a form does to an unchanged value: it shows null as '', and 7 as '7'. */
 export function isAlike(one: unknown, other: unknown): boolean {
   if (one === other) return true

@@ -72,7 +72,7 @@ const english: BannerWords = {
   notLoaded: (why) => `The record could not be loaded: ${why}`,
   deleted: 'This record was deleted.',
   loggedOut: 'You have logged out.',
-  otherAccount: 'Another account has logged in at this browser. Reload this page to use it.',
+  otherAccount: 'Another account has logged in at this browser. Reload the page to go on with that account.',
   viewing: (names) => `Also here: ${names.join(', ')}.`,
   editing: (name, since) => `${name} is editing, since ${timeOf(since)}.`,
   editingElsewhere: 'You are editing in another tab or on another device.',

@@ -21,6 +21,8 @@ export interface Listener {
   changed(cause: Cause, path?: Path): void
   /** The app has drawn controls with other values, so it may know a newer record. */
   outdated(): void
+  /** The app has given the form these values, which `get` may never show. */
+  filled(values: Values): void
   /** The form has begun or ended a submit. */
   submitting(isSubmitting: boolean): void
 }

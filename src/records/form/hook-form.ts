@@ -109,7 +109,7 @@ export function hookForm(form: HookForm): Adapter {
       }
       return resolved
     },
-    subscribe({ changed, submitting }) {
+    subscribe({ changed, filled, submitting }) {
       // Older versions of `subscribe` repeat the name and the type of an earlier event.
       const watch = form.watch as (callback: (values: unknown, event: Told) => void) => { unsubscribe(): void }
       const watching = watch((_, event) => {
@@ -119,6 +119,8 @@ export function hookForm(form: HookForm): Adapter {
         const isReset = !name && Object.keys(state).length === 0
         const path = name ? pathIn(folded(values), name) : 'type' in event ? [] : undefined
         if (isReset) awaitRender()
+        // With `shouldUnregister` the form has those values only after the next render.
+        if (isReset) filled(values)
         if (type && name) typedIn.add(name)
         changed(type ? 'person' : isReset ? 'reset' : 'script', path)
       })

@@ -178,6 +178,7 @@ export class PlainForm implements Adapter {
     this.#fields = fields
     this.#names = fields.map(({ controls }) => `${controls[0]?.name}`)
     let isOutdated = false
+    const defaults = {}
     for (const slot of added) this.#add(slot)
     for (const field of fields) {
       const { controls, owner, path, slots } = field
@@ -198,11 +199,13 @@ export class PlainForm implements Adapter {
       if (!isOwn && !isToken && !(isTie(field) && slot?.id)) {
         this.#filled.add(first.name)
         const drawn = first.value
+        if (isNews && !written && !slot) place(defaults, path, valueIn(controls, first, undefined))
         show(controls, unboxed(value))
         isOutdated ||= isNews && !written && drawn !== '' && drawn !== first.value && first.localName !== 'select'
       }
       this.#note(field, value)
     }
+    if (Object.keys(defaults).length > 0) this.#listener?.filled(defaults)
     if (isOutdated) this.#listener?.outdated()
   }
 

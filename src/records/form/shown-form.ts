@@ -4,7 +4,7 @@ import { report } from '../../client/observable.js'
 import type { Kinds } from '../draft.js'
 import type { RecordError } from '../errors.js'
 import type { Path } from '../paths.js'
-import { copyOf, differences, isAlike, only, type Values } from '../values.js'
+import { copyOf, differences, isAlike, isGroup, mapFields, only, type Values } from '../values.js'
 import { applied } from '../walk.js'
 import { type Adapter, adapterOf, type Cause, isElement } from './adapter.js'
 import { Caret } from './caret.js'
@@ -80,7 +80,8 @@ export class ShownForm {
     this.submits = new Submits(adapter, () => ({ base: this.#base, input: this.#shown ?? {}, raw: this.#seen }))
 
     const submitting = (isSubmitting: boolean): void => this.submits.hear(isSubmitting, listeners.changed)
-    const stop = adapter.subscribe({ changed: this.#hear, submitting, outdated: listeners.outdated })
+    const filled = (values: Values): void => void (this.#isSetting || listeners.filled(values))
+    const stop = adapter.subscribe({ changed: this.#hear, filled, submitting, outdated: listeners.outdated })
     if (typeof stop !== 'function')
       throw new TypeError(`form.subscribe: expected it to return a function, got ${typeOf(stop)}`)
     const looking = adapter.hasStrays && setInterval(look, lookEvery)
@@ -101,6 +102,11 @@ export class ShownForm {
 
   get kinds(): Kinds {
     return this.#controls.kindsOf(this.#shown ?? {})
+  }
+
+  /** What it shows of its record. */
+  get shown(): Values | undefined {
+    return this.#shown
   }
 
   /** True if the form has told of a change that is not taken yet. */
@@ -178,17 +184,18 @@ export class ShownForm {
     this.#draw(this.#shown)
   }
 
-  /** Takes another record's values out of the form, until its own have loaded. */
-  clear(blank: Values): void {
-    this.#set(blank, blank, true)
+  /** Takes another record's values out of the form, until its own have loaded. `left`: what that record has shown. */
+  clear(blank: Values, left: Values = {}): void {
+    const values = { ...(emptied(this.#shown ?? left) as Values), ...blank }
+    this.#set(values, values, true)
   }
 
   /** As `clear`, and the form gives no change until the next `show`. */
   hide(blank: Values): void {
     if (!this.#shown) return
+    this.clear(blank)
     this.#shown = undefined
     this.#reader.clear()
-    this.#set(blank, blank, true)
   }
 
   /** Throws `RecordError` for a value that no draft can hold. */
@@ -300,4 +307,10 @@ export class ShownForm {
       }
     })
   }
+}
+
+/** A form keeps a field that it is not given. */
+function emptied(value: unknown): unknown {
+  if (isGroup(value)) return mapFields(value, emptied)
+  return Array.isArray(value) ? [] : typeof value === 'string' ? '' : typeof value === 'boolean' ? false : null
 }
