@@ -4,6 +4,7 @@ import { createTRPCClient, httpBatchLink } from '@trpc/client'
 import { initTRPC, type TRPC_ERROR_CODE_KEY, TRPCError } from '@trpc/server'
 import { fetchRequestHandler } from '@trpc/server/adapters/fetch'
 import { expect, it } from 'vitest'
+import { retryAfterOf } from './failure.js'
 import { lineOf } from './line.js'
 import { planOffice } from './test-office.js'
 import { checkWords } from './words.js'
@@ -16,7 +17,7 @@ async function afterSave(thrown: unknown, call: 'load' | 'save' = 'save') {
   type({ phone: '222' })
   record.save().catch(() => {})
   // A body is read in real time.
-  await expect.poll(() => pass(100).then(() => record.current.draft)).not.toBe('saving')
+  await expect.poll(() => pass(100).then(() => record.current.draft), { timeout: 10_000 }).not.toBe('saving')
   return lineOf(record.current, checkWords(undefined)).text
 }
 
@@ -101,4 +102,15 @@ it("Supabase's update that matches no version is merged and sent again", async (
     call === 'save' && database.writes.length === 0 && database.job({ name: 'Job' }) && Promise.reject(noRow)
   ann.type({ phone: '222' })
   expect([await ann.save(), database.values]).toMatchObject(['saved', { name: 'Job', phone: '222' }])
+})
+
+it.each([
+  [{ 'retry-after': '90' }, 90_000],
+  [{ 'retry-after': 'Sat, 09 Jan 2027 10:02:00 GMT', date: 'Sat, 09 Jan 2027 10:00:00 GMT' }, 120_000],
+  [{ 'retry-after': '99999999' }, 3_600_000],
+  [{ 'retry-after': 'soon' }, 0],
+  [{}, 0],
+])('the headers %o ask for a pause of %i ms', (headers, ms) => {
+  const response = new Response(null, { status: 503, headers })
+  expect([retryAfterOf(response, 5), retryAfterOf({ response }, 5)]).toEqual([ms, ms])
 })

@@ -119,6 +119,20 @@ it('what she types after a Cancel is another record than the one that has gone o
   expect(names()).toEqual(['First', 'Second'])
 })
 
+it("opens the draft that release 0.17.0 has stored under the id 'new', and asks about its lost answer", async () => {
+  const { ann, sit, names, pass } = await atNewForm()
+  const [base, hers] = [JSON.stringify(blank), '{"name":"Hers"}']
+  ann.texts.set(
+    'ann/customer/new',
+    `{"id":"new","base":${base},"values":${base.replace('""', '"Hers"')},"prose":[],"due":${hers},
+    "fault":{"state":"waiting","message":"Failed to fetch"},"sent":[{"version":0,"over":{"name":""},"mine":${hers},"values":${hers}}]}`,
+  )
+  await sit()
+  await pass(5_000)
+  const { form, record } = await sit()
+  expect([names(), form.values['name'], record.current.unconfirmed]).toEqual([[], 'Hers', 'maybeCreated'])
+})
+
 it('names a missing `create`, and an answer without an id', async () => {
   const { tab, pass } = await planOffice()
   expect((await tab('ann', { create: undefined })).open.bind(null, 'new')).toThrow(/^options.create: /)

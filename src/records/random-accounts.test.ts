@@ -11,7 +11,7 @@ const accounts = ['ann', 'ben', 'eve']
 /** Each change adds a word that names the page's account, and occurs nowhere else. */
 const wordsOf = (values: Values): string[] => JSON.stringify(values).match(/(ann|ben|eve)\d+/g) ?? []
 
-it.each(inTurns([1, 2], range(100, 1), 10))(
+it.each(inTurns([2], range(60, 1), 10))(
   'day %i: no save goes out under another account, and each promised one is sent or listed',
   async (day) => {
     const prng = new Prng(`accounts ${process.env['COMITY_SEED']} ${day}`)

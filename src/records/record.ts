@@ -49,6 +49,7 @@ export interface Parts {
   readonly mayTakeOver: boolean
   readonly sharesTyping: boolean
   readonly signal: AbortSignal
+  hush(reason: unknown): void
 }
 
 /** The last record of each form, and the form's values before its first one. */
@@ -84,8 +85,6 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
   #hasDraft = false
   /** How the last draft has ended, until her next change. */
   #ending: 'saved' | 'discarded' | 'goneOut' | undefined
-  /** What the last save has rejected with, while the state shows it. */
-  #refusal: unknown
 
   constructor(id: RecordId, form: object, parts: Parts) {
     // The last step of this constructor sets the first state.
@@ -122,7 +121,6 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
         this.#load()
     }, signal)
     whenWoken(surroundings, this.#load, signal)
-    surroundings.events?.addEventListener('unhandledrejection', this.#hush, { signal, capture: true })
     parts.signal.addEventListener('abort', this.close, { signal })
     signal.addEventListener('abort', () => this.#keyed.abort())
     this.#load()
@@ -135,21 +133,14 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     try {
       return await this.#save(given, 'preventDefault' in Object(event))
     } catch (error) {
-      const shown = this.current.error
-      if (this.#end.signal.aborted || ![shown, shown?.cause].includes(error)) throw error
+      const shown = this.#errorOf(this.#draft())
+      if (![shown, shown?.cause].includes(error)) throw error
       // React would replace the form by an error boundary.
       if (given instanceof FormData) return 'refused'
-      this.#refusal = error
+      this.#parts.hush(error)
       throw error
     }
   }) as OpenRecord['save']
-
-  /** `handleSubmit(record.save)` is a handler that nothing awaits, and the banner shows its refusal. */
-  readonly #hush = (event: Event): void => {
-    if (!this.#refusal || (event as PromiseRejectionEvent).reason !== this.#refusal) return
-    event.preventDefault()
-    event.stopImmediatePropagation()
-  }
 
   async #save(given: object | undefined, isResolved: boolean): Promise<SaveOutcome> {
     const { sender, signal } = this.#parts
@@ -479,7 +470,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
   }
 
   #stateOf(draft: Draft | undefined): RecordState {
-    const { company, drafts, newDrafts, sender, mayTakeOver } = this.#parts
+    const { company, drafts, newDrafts, mayTakeOver } = this.#parts
     const { editor, hasLock, asker, isAsking, notice } = this.#turn
     const closed = drafts.areClosed && (drafts.state === 'other' ? 'otherAccount' : 'loggedOut')
     const mayExist = this.#status === 'deleted' && draft?.fault && draft.due && !draft.isDeleted
@@ -501,8 +492,12 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
       mayTakeOver: Boolean(editor && (mayTakeOver || editor.isSelf)),
       notice: editor ? notice : (ending ?? (this.#isNew && !draft && newDrafts.areWaiting ? 'earlierWaits' : null)),
       conflicts: draft ? conflictsOf(draft) : [],
-      error:
-        this.#formError ?? this.#unparsed ?? (draft && sender.errorOf(this.#key, draft)) ?? this.#loadError ?? null,
+      error: this.#errorOf(draft) ?? null,
     }
+  }
+
+  #errorOf(draft: Draft | undefined): Error | undefined {
+    const ofSave = draft && this.#parts.sender.errorOf(this.#key, draft)
+    return this.#formError ?? this.#unparsed ?? ofSave ?? this.#loadError
   }
 }

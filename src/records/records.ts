@@ -13,6 +13,7 @@ import { Backend } from './backend.js'
 import { Company, type News } from './company.js'
 import { Deletions } from './deletions.js'
 import { Drafts } from './drafts.js'
+import { hushIn } from './hush.js'
 import { checkId, newId } from './ids.js'
 import { observeList } from './list.js'
 import { NewDrafts } from './new-drafts.js'
@@ -74,7 +75,8 @@ export function createRecords(
   const company = new Company(kind, surroundings.clock, signal)
   const deletions = new Deletions(backend, drafts, surroundings, signal)
   const { takeOver: mayTakeOver = true, live: sharesTyping = false } = options
-  const parts = { backend, drafts, newDrafts, sender, company, surroundings, mayTakeOver, sharesTyping, signal }
+  const hush = hushIn(surroundings, signal)
+  const parts = { backend, drafts, newDrafts, sender, company, surroundings, mayTakeOver, sharesTyping, signal, hush }
   let list: Observable<RecordList> | undefined
 
   function settleIn(found: DraftPlace): void {

@@ -29,7 +29,7 @@ describe.each(['0.17.0'])('%s has left', (release) => {
   it('a draft, which loses its secrets in the storage and keeps them in the page', async () => {
     const { ann, values, left } = await resume('unsaved')
     expect(left).toContain('Acme Ltd')
-    expect(left).not.toMatch(/-pin|737/)
+    expect(left).not.toMatch(/-pin|\b(737)\b/)
     await ann.save()
     expect(ann.backend.values).toEqual({
       ...values,
@@ -41,7 +41,7 @@ describe.each(['0.17.0'])('%s has left', (release) => {
 
   it('a waiting save with a secret, which the first page sends whole', async () => {
     const { ann, values, left } = await resume('waiting')
-    expect(left).not.toMatch(/-pin|737|123/)
+    expect(left).not.toMatch(/-pin|\b(737|123)\b/)
     await ann.becomes({ draft: null })
     expect(ann.backend.values).toEqual({ ...values, name: 'Acme Ltd', card: { holder: 'Al', cvc: '123' } })
   })

@@ -204,7 +204,7 @@ export class Sender {
       const [outcome, draft] = [this.#outcomeOf(key), drafts.get(key)]
       if (outcome || !draft) return outcome ?? 'saved'
       // Another tab may have heard `Retry-After` while this one has waited for its turn.
-      if (isRetry && (draft.fault?.retryAt ?? 0) > this.#now) return 'waiting'
+      if ((draft.fault?.retryAt ?? 0) > this.#now) return 'waiting'
       if (isNewKey(key) && draft.sent?.length) return this.#ask(key, 'maybeCreated')
       if (this.#now - (draft.dueAt ?? this.#now) > oldAfter) return this.#ask(key, 'old')
       if (round === roundsMax) return this.#fail(key, 'waiting', 'The record keeps changing.')

@@ -150,12 +150,12 @@ export function itKeepsHerWork(mount: Mount, hasNames = true): void {
     }
     const ann = await sitAt(start, controls)
     await ann.set('card.holder', 'Bo')
-    expect(stored()).not.toMatch(/old-|4111|737/)
+    expect(stored()).not.toMatch(/old-|\b(4111|737)\b/)
     await ann.set('pin', 'new-pin')
     await ann.set('note', 'new-note')
     await ann.set('card.cardNumber', '5500')
     expect(stored()).toContain('Bo')
-    expect(stored()).not.toMatch(/old-|new-|4111|5500|737/)
+    expect(stored()).not.toMatch(/old-|new-|\b(4111|5500|737)\b/)
     await ann.reload()
     await ann.shows('card.cardNumber', '4111')
     expect(await ann.save()).toBe('saved')
@@ -168,7 +168,7 @@ export function itKeepsHerWork(mount: Mount, hasNames = true): void {
     ann.backend.job({ cvc: '456' })
     expect(await ann.save()).toBe('conflict')
     await ann.becomes({ conflicts: [{ field: 'cvc', theirs: '••••', mine: '••••' }] })
-    expect(stored()).not.toMatch(/737|123|456/)
+    expect(stored()).not.toMatch(/\b(737|123|456)\b/)
     await ann.press('Keep mine')
     await ann.becomes({ draft: null })
     expect(ann.backend.values['cvc']).toBe('123')
@@ -182,7 +182,7 @@ export function itKeepsHerWork(mount: Mount, hasNames = true): void {
       ann.backend.isOffline = true
       const outcome = await ann.submit()
       await ann.becomes({ draft: 'waiting', isStored: false })
-      expect(stored()).not.toMatch(/737|123|456/)
+      expect(stored()).not.toMatch(/\b(737|123|456)\b/)
       if (isReloaded) await ann.reload()
       ann.backend.isOffline = false
       await ann.comeBack()

@@ -111,7 +111,7 @@ it('honours Retry-After in all tabs', async () => {
   const { desk, tab, database, pass, until } = await planOffice()
   const [ann, other] = [await desk('ann'), await tab('ann')]
   let calls = 0
-  const busy = new Response(null, { status: 429, headers: { 'retry-after': '120' } })
+  const busy = { status: 429, headers: new Headers({ 'retry-after': '120' }) }
   database.before = (call) => call === 'save' && ++calls === 1 && Promise.reject(busy)
   ann.type({ phone: '222' })
   await ann.save()

@@ -197,6 +197,10 @@ test.describe('one page, one account', () => {
         return site.identified - before
       })
       .toBe(0)
+    const asked: string[] = []
+    page.on('request', (request) => asked.push(request.url())).on('websocket', (socket) => asked.push(socket.url()))
+    await page.clock.runFor('10:00')
+    expect(asked).toEqual([])
     await page.mouse.move(5, 5)
     await goesOn(page, 'After lunch')
   })

@@ -135,7 +135,7 @@ test("[W9] a page waits for its login, opens without the server later, and shows
   expect(await page.evaluate(() => window.crm.readDraft())).toBe('call her back')
   await expect.poll(() => page.evaluate(() => window.crm.names())).toEqual(['Ann'])
   // The stored account may be another person's by now.
-  expect(await page.evaluate(async () => (await window.crm.place).confirm())).toBe(false)
+  expect(await page.evaluate(async () => (await window.crm.place).confirm())).toBe('silent')
 
   await app.logIn(browser, 'eve', eve)
   const next = await app.open(browser)
@@ -143,7 +143,7 @@ test("[W9] a page waits for its login, opens without the server later, and shows
   await expect(statusOf(next)).toHaveText('Saved')
   expect(await next.evaluate(() => window.crm.names())).toEqual(['Eve'])
   await expect(statusOf(page)).toHaveText('Your login has changed, so this page needs a reload')
-  expect(await stateOf(page)).toBe('ended')
+  expect(await stateOf(page)).toBe('other')
 
   // A single-page app logs in without a load.
   await app.logIn(browser, 'ann', ann)
@@ -175,4 +175,15 @@ test('[W9] `forgetRoom` asks only about a draft, and then leaves nothing in any 
   expect(await page.evaluate(() => JSON.stringify(localStorage))).not.toMatch(/Ann|call her|secret/)
   const databases = await page.evaluate(async () => (await indexedDB.databases()).map(({ name }) => name))
   expect(databases.filter((name) => name?.includes('---'))).toEqual([])
+})
+
+test('a page that stays awake keeps its room without input, and another does not', async ({ app }) => {
+  const page = await visit(app, 'ann', ann)
+  await page.clock.install()
+  for (const [query, status] of Object.entries({ '?awake': 'ready', '': 'suspended' })) {
+    await page.goto(page.url().replace(/(\?.*)?$/, query))
+    await expect(statusOf(page)).toHaveText('Saved')
+    await page.clock.fastForward('31:00')
+    await expect.poll(() => page.evaluate(async () => (await window.crm.room).status)).toBe(status)
+  }
 })

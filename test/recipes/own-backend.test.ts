@@ -87,6 +87,19 @@ it("Ben's form and list show that Ann edits, and her save keeps the change of a 
   expect(row).toEqual({ values: { name: 'Birch', credit: 2 }, version: 3 })
 })
 
+it('only a deletion that has passed ends her draft', async () => {
+  const [customers, fetch] = [{ deleted: vi.fn() }, vi.fn().mockResolvedValueOnce({ ok: false })]
+  const remove = await evaluate<(id: string) => Promise<void>>(
+    blockOf(page, 'deleted('),
+    { customers, fetch },
+    'remove',
+  )
+  await remove('7')
+  fetch.mockResolvedValueOnce({ ok: true })
+  await remove('8')
+  expect(customers.deleted.mock.calls).toEqual([['8']])
+})
+
 it('the session ends only if the person leaves', async () => {
   const [fetch, forgetRoom] = [vi.fn(), vi.fn().mockRejectedValueOnce(new Error('she stays'))]
   const logOut = () => evaluate(blockOf(page, 'forgetRoom('), { room: {}, forgetRoom, fetch })

@@ -121,6 +121,7 @@ it.each(['no-mailbox', 'origin'] as const)("the refusal %s rejects with the serv
 
 it.each([
   ['login', { login: 'yes' }],
+  ['stayAwake', { stayAwake: 1 }],
   ['server', { server: false }],
   ['secret', { secret: 'a'.repeat(40) }],
   ['user', { user: 'ann' }],

@@ -61,6 +61,8 @@ export class Reader {
     /** A control that has just come brings the form's default value, which is no change of hers. */
     function hasCome({ base: old, current, unsaved }: Three, path: Path): boolean {
       if (old !== undefined || isWhole(path) || isIndex(path.at(-1))) return false
+      // An empty list has no control, so a form that follows its controls lacks it until the first row.
+      if (isSet(path) && isAlike(current, [])) return false
       isOff ||= current !== undefined && !isEcho(unsaved, current) && !isAlike(spelledLike(current, unsaved), current)
       return current !== undefined || above(path).length === 0
     }

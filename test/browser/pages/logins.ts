@@ -2,7 +2,7 @@
 import { draftPlaceOf } from '../../../src/app/drafts.js'
 import { forgetRoom, observePeople, openRoom } from '../../../src/app/index.js'
 
-const room = openRoom('crm', { login: true })
+const room = openRoom('crm', { login: true, stayAwake: location.search === '?awake' })
 const place = draftPlaceOf(room)
 const crm = {
   room,

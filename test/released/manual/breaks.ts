@@ -13,6 +13,10 @@ export interface DeliberateBreak {
 /** Tests of the latest release that fail although their samples work, each as `FILE: TITLE`. Each release begins with none. */
 export const outdatedTests: readonly string[] = []
 
+function required(type: string, members: string): string[] {
+  return members.split(' ').map((name) => `${type}.${name} is required now`)
+}
+
 /** The breaks since the latest release. Each release begins with an empty list. */
 export const breaks: readonly DeliberateBreak[] = [
   {
@@ -22,10 +26,30 @@ export const breaks: readonly DeliberateBreak[] = [
   { upgrade: 'Load a template into a form by `setValue`, and not by `reset`.' },
   { upgrade: 'Pass a value to `record.save`, if a script sets it before the person has acted and it has to be saved.' },
   {
-    upgrade: 'Add the new texts to a translation of the banner, or give it the type `Partial<BannerWords>`.',
-    types: 'dates keepRows question removeRows rows unanswered'
-      .split(' ')
-      .map((name) => `BannerWords.${name} is required now`),
+    upgrade: 'Add the new texts to a translation of the banner or the bar, or give it a `Partial` type.',
+    types: [
+      ...required('BannerWords', 'dates keepRows question removeRows rows unanswered earlierWaits goneOut loggedOut'),
+      ...required('BannerWords', 'maybeCreated old otherAccount pressedByOther reload send unchecked'),
+      ...required('Words', 'discard discardAnyway discardQuestion draftAsks draftDeleted draftRefused idle'),
+      ...required('Words', 'logOutOffline notSaved recordTitle'),
+    ],
+  },
+  {
+    upgrade: 'Give `space` in each answer of `identify`: `null` if all accounts share their rooms, which keeps them.',
+    types: ['Login.space is required now', 'Login.space may now be null', 'Login.space no longer takes undefined'],
+  },
+  { upgrade: 'Pass `stayAwake: true` beside `login` in a page that nobody touches.' },
+  { upgrade: 'With `--identify` and `--trust-proxy`, let the proxy set `X-Forwarded-Host` and `X-Forwarded-Proto`.' },
+  { upgrade: "Pass `create` if a form has the id `'new'`." },
+  { upgrade: "Compare the result of `record.save(formData)` with `'refused'`, since it no longer rejects then." },
+  {
+    upgrade: "Offer `record.send()` in the app's own banner, and add the new members to a mock of the records.",
+    types: [
+      ...required('OpenRecord', 'send'),
+      ...required('RecordState', 'id unconfirmed'),
+      ...required('RecordView', 'id send unconfirmed'),
+      ...required('Records', 'changed deleted'),
+    ],
   },
   { upgrade: "Show a question's `reason`, if the app draws its own.", types: ['FieldConflict.reason is required now'] },
   {
