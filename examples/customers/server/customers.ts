@@ -3,10 +3,23 @@ import { Router } from 'express'
 import * as v from 'valibot'
 import { sql } from './database.ts'
 import { accountOf } from './sessions.ts'
-import { customerShape } from './shapes.ts'
+import { customerShape, type Refusal } from './shapes.ts'
 
-const saveShape = v.object({ values: customerShape, version: v.number() })
 const missing = { message: 'There is no such customer' }
+
+/** Gives the values to store, or else why they are refused. */
+function check(given: unknown, company: string, id: string) {
+  const parsed = v.safeParse(customerShape, given)
+  if (!parsed.success) {
+    const [issue] = parsed.issues
+    const refusal: Refusal = { message: issue.message, field: v.getDotPath(issue), value: issue.path?.at(-1)?.value }
+    return { refusal }
+  }
+  const { email } = parsed.output
+  if (sql.get`SELECT 1 FROM customers WHERE fields ->> 'email' = ${email} AND company = ${company} AND id != ${id}`)
+    return { refusal: { message: 'Another customer has this email address', field: 'email' } }
+  return { values: parsed.output }
+}
 
 export const customerRoutes = Router()
   .use((request, response, next) => {
@@ -15,6 +28,8 @@ export const customerRoutes = Router()
     response.locals.company = account.company
     return next()
   })
+  // SQLite would find customer 62 by 062 or 62.0, while Comity has a lock and a draft for each spelling.
+  .param('id', (_request, response, next, id) => (/^[1-9]\d*$/.test(id) ? next() : response.status(404).json(missing)))
   .get('/', (_request, response) => {
     response.json(sql.all`
       SELECT CAST(id AS TEXT) AS id, fields ->> 'name' AS name, fields ->> 'status' AS status
@@ -27,15 +42,11 @@ export const customerRoutes = Router()
   })
   .put('/:id', ({ params: { id }, body }, response) => {
     const { company } = response.locals
-    const parsed = v.safeParse(saveShape, body)
-    if (!parsed.success) return response.status(422).json({ message: parsed.issues[0].message })
-    const { values, version } = parsed.output
     if (!sql.get`SELECT 1 FROM customers WHERE id = ${id} AND company = ${company}`)
       return response.status(404).json(missing)
-    if (
-      sql.get`SELECT 1 FROM customers WHERE fields ->> 'email' = ${values.email} AND company = ${company} AND id != ${id}`
-    )
-      return response.status(422).json({ message: 'Another customer has this email address' })
+    const { values, refusal } = check(body?.values, company, id)
+    if (refusal) return response.status(422).json(refusal)
+    const version = Number(body.version)
     const { changes } = sql.run`
       UPDATE customers SET fields = ${JSON.stringify(values)}, version = version + 1
       WHERE id = ${id} AND version = ${version}`

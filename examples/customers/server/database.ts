@@ -3,6 +3,7 @@ import { mkdirSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 import { sampleAccounts, sampleCustomer } from './samples.ts'
 import { dataFolder } from './settings.ts'
+import { upgrade } from './upgrade.ts'
 
 mkdirSync(dataFolder, { recursive: true })
 const database = new DatabaseSync(`${dataFolder}/customers.db`, { timeout: 5_000 })
@@ -24,3 +25,4 @@ if (!sql.get`SELECT 1 FROM sqlite_schema`) {
   }
   database.exec('COMMIT')
 }
+upgrade(database)

@@ -31,6 +31,6 @@ export function sampleCustomer(index: number): Customer {
     hasNewsletter: false,
     isKeyAccount: false,
     notes: 'Orders each spring.\nPrefers a call to a letter.',
-    contacts: [{ name: 'Pat Miller', role: 'Buyer' }],
+    contacts: [{ id: crypto.randomUUID(), name: 'Pat Miller', role: 'Buyer' }],
   }
 }

@@ -1,7 +1,8 @@
 /** What the server accepts and sends. The pages import only the types. */
 import * as v from 'valibot'
 
-const line = v.pipe(v.string(), v.maxLength(200))
+const text = (most: number) => v.pipe(v.string(), v.maxLength(most, `This is longer than ${most} characters`))
+const line = text(200)
 const filled = v.pipe(line, v.trim(), v.nonEmpty('A name is missing'))
 
 export const customerShape = v.object({
@@ -17,16 +18,26 @@ export const customerShape = v.object({
   billing: v.picklist(['Monthly', 'Yearly']),
   hasNewsletter: v.boolean(),
   isKeyAccount: v.boolean(),
-  notes: v.pipe(v.string(), v.maxLength(10_000)),
-  contacts: v.array(v.object({ name: filled, role: line })),
+  notes: text(10_000),
+  // A new row gets its id here. By that id Comity follows a row that moves.
+  contacts: v.array(v.object({ id: v.optional(line, () => crypto.randomUUID()), name: filled, role: line })),
 })
 
-export type Customer = v.InferOutput<typeof customerShape>
+export type Customer = v.InferInput<typeof customerShape>
 
 /** A customer, and the number that grows with each save. */
 export interface Saved {
   values: Customer
   version: number
+}
+
+/** Why a request has failed. */
+export interface Refusal {
+  message: string
+  /** Such as `email` or `contacts.1.name`. */
+  field?: string | null
+  /** What was sent for that field. */
+  value?: unknown
 }
 
 export interface Summary extends Pick<Customer, 'name' | 'status'> {
