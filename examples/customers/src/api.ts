@@ -1,12 +1,27 @@
-/** The calls of the backend. A refusal rejects with an error that has the answer's `status`. */
-import type { Account, Customer, Saved, Summary } from '../server/shapes.ts'
+/** The calls of the backend. */
+import type { Account, Customer, Refusal, Saved, Summary } from '../server/shapes.ts'
+
+/** Its message is for the person. Its `status` tells Comity what to do, and is 0 without an answer. */
+export class ApiError extends Error {
+  constructor(
+    readonly status: number,
+    readonly refusal: Refusal,
+  ) {
+    super(refusal.message)
+  }
+}
 
 async function call<T>(method: string, path: string, body?: object): Promise<T> {
-  const headers = { 'content-type': 'application/json' }
-  const response = await fetch(`/api/${path}`, { method, headers, body: body ? JSON.stringify(body) : null })
+  const response = await fetch(`/api/${path}`, {
+    method,
+    headers: { 'content-type': 'application/json' },
+    body: body ? JSON.stringify(body) : null,
+    signal: AbortSignal.timeout(30_000),
+  }).catch(() => {
+    throw new ApiError(0, { message: 'The server cannot be reached' })
+  })
   if (response.ok) return response.json()
-  const { message } = await response.json().catch(() => ({ message: response.statusText }))
-  throw Object.assign(new Error(message), { status: response.status })
+  throw new ApiError(response.status, await response.json().catch(() => ({ message: 'The server has a problem' })))
 }
 
 const pathOf = (id: string) => `customers/${encodeURIComponent(id)}`

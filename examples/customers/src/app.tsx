@@ -1,17 +1,27 @@
-import { AppBar, Button, Container, Link, Toolbar, Typography } from '@mui/material'
+import { Alert, AppBar, Button, Container, Link, Toolbar, Typography } from '@mui/material'
 import { forgetRoom } from 'comity/app'
-import { createBrowserRouter, Outlet, Link as RouterLink, RouterProvider } from 'react-router'
+import { useState } from 'react'
+import {
+  createBrowserRouter,
+  type LoaderFunctionArgs,
+  Outlet,
+  Link as RouterLink,
+  RouterProvider,
+  useRevalidator,
+  useRouteError,
+} from 'react-router'
 import type { Account } from '../server/shapes.ts'
-import { api } from './api.ts'
+import { ApiError, api } from './api.ts'
 import { CustomerPage } from './customer.tsx'
 import { ListPage } from './list.tsx'
 import { room } from './records.ts'
+import { Trouble } from './trouble.tsx'
 
 /** The pages of a person who is logged in. */
 export function appOf(account: Account) {
   const children = [
-    { index: true, Component: ListPage, loader: api.list },
-    { path: 'customers/:id', Component: CustomerPage },
+    { index: true, Component: ListPage, loader: api.list, ErrorBoundary },
+    { path: 'customers/:id', Component: CustomerPage, loader: checkId, ErrorBoundary },
   ]
   const router = createBrowserRouter([
     { element: <Frame account={account} />, hydrateFallbackElement: <p />, children },
@@ -19,14 +29,22 @@ export function appOf(account: Account) {
   return <RouterProvider router={router} />
 }
 
-/** Rejects if the person stays because of a draft. */
-async function logOut(): Promise<void> {
-  await forgetRoom(room)
-  await api.logOut()
-  location.assign('/')
+/** The form would say of 062 that it was deleted. */
+function checkId({ params }: LoaderFunctionArgs): void {
+  if (!/^[1-9]\d*$/.test(params.id ?? '')) throw new ApiError(404, { message: 'There is no such customer' })
+}
+
+function ErrorBoundary() {
+  return <Trouble error={useRouteError()} retry={useRevalidator().revalidate} />
 }
 
 function Frame({ account }: { account: Account }) {
+  const [error, setError] = useState<Error>()
+  async function logOut(): Promise<void> {
+    // Rejects if the person stays because of a draft.
+    await forgetRoom(room)
+    await api.logOut().then(() => location.assign('/'), setError)
+  }
   return (
     <>
       <AppBar position="static" elevation={0}>
@@ -41,6 +59,11 @@ function Frame({ account }: { account: Account }) {
         </Toolbar>
       </AppBar>
       <Container component="main" maxWidth="md" sx={{ py: 2 }}>
+        {error && (
+          <Alert severity="error" sx={{ mb: 2 }}>
+            You are still logged in. {error.message}, so please try again.
+          </Alert>
+        )}
         <Outlet />
       </Container>
     </>

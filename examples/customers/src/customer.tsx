@@ -5,6 +5,7 @@ import { useNavigate, useParams } from 'react-router'
 import type { Customer } from '../server/shapes.ts'
 import { api } from './api.ts'
 import { blank, Fields } from './fields.tsx'
+import { useMarks } from './marks.ts'
 import { customers } from './records.ts'
 
 /** One customer's form, with Save and Cancel. */
@@ -13,6 +14,7 @@ export function CustomerPage() {
   const navigate = useNavigate()
   const form = useForm<Customer>({ defaultValues: blank })
   const record = useRecord(customers, id, form)
+  useMarks(record, form)
   const disabled = !record.mayEdit
   const remove = () => confirm('Delete this customer?') && api.delete(id).then(() => navigate('/'), alert)
   return (

@@ -2,7 +2,6 @@
 import {
   Autocomplete,
   Box,
-  Button,
   Checkbox,
   FormControl,
   FormControlLabel,
@@ -11,17 +10,13 @@ import {
   Radio,
   RadioGroup,
   Slider,
-  Stack,
   Switch,
   TextField,
-  type TextFieldProps,
-  Typography,
 } from '@mui/material'
-import { DatePicker, LocalizationProvider } from '@mui/x-date-pickers'
-import { AdapterDayjs } from '@mui/x-date-pickers/AdapterDayjs'
-import dayjs from 'dayjs'
-import { type Control, Controller, type UseControllerProps, useController, useFieldArray } from 'react-hook-form'
+import { Controller } from 'react-hook-form'
 import type { Customer } from '../server/shapes.ts'
+import { Contacts } from './contacts.tsx'
+import { type FormProps, Text } from './text.tsx'
 
 const countries = [
   { code: 'FR', label: 'France' },
@@ -48,13 +43,8 @@ export const blank: Customer = {
   contacts: [],
 }
 
-interface Props {
-  control: Control<Customer>
-  disabled: boolean
-}
-
 /** All fields of a customer. */
-export function Fields({ control, disabled }: Props) {
+export function Fields({ control, disabled }: FormProps) {
   const props = { control, disabled }
   return (
     <Box sx={{ display: 'grid', gridTemplateColumns: { xs: '1fr', sm: '1fr 1fr' }, gap: 2 }}>
@@ -96,32 +86,24 @@ export function Fields({ control, disabled }: Props) {
           />
         )}
       />
-      <LocalizationProvider dateAdapter={AdapterDayjs}>
-        <Controller
-          control={control}
-          name="renewal"
-          render={({ field }) => (
-            <DatePicker
-              label="Renewal"
-              value={field.value ? dayjs(field.value) : null}
-              onChange={(day) => field.onChange(day?.isValid() ? day.format('YYYY-MM-DD') : null)}
-              disabled={disabled}
-            />
-          )}
-        />
-      </LocalizationProvider>
-      <Controller
-        control={control}
+      {/* Comity stops a save while the browser's own date field has half a date, or one such as 31 June. */}
+      <Text
+        {...props}
+        name="renewal"
+        label="Renewal"
+        type="date"
+        parse={(text) => text || null}
+        rules={{ pattern: { value: /^[12]\d{3}-/, message: 'Enter a date with its whole year' } }}
+        // Comity's red outline would strike the label through.
+        slotProps={{ inputLabel: { shrink: true, sx: { bgcolor: 'background.default' } } }}
+      />
+      <Text
+        {...props}
         name="creditLimit"
-        render={({ field }) => (
-          <TextField
-            label="Credit limit"
-            type="number"
-            value={field.value}
-            onChange={({ target }) => field.onChange(Number(target.value))}
-            disabled={disabled}
-          />
-        )}
+        label="Credit limit"
+        type="number"
+        parse={(text) => (text ? Number(text) : null)}
+        rules={{ required: 'Enter an amount', min: { value: 0, message: 'Enter 0 or more' } }}
       />
       <Controller
         control={control}
@@ -165,47 +147,5 @@ export function Fields({ control, disabled }: Props) {
       <Text {...props} name="notes" label="Notes" multiline minRows={3} sx={{ gridColumn: '1 / -1' }} />
       <Contacts {...props} />
     </Box>
-  )
-}
-
-function Text({ control, name, rules = {}, ...props }: Props & UseControllerProps<Customer> & TextFieldProps) {
-  const { field, fieldState } = useController({ control, name, rules })
-  const { ref, ...input } = field
-  return (
-    <TextField {...input} inputRef={ref} error={fieldState.invalid} helperText={fieldState.error?.message} {...props} />
-  )
-}
-
-function Contacts(props: Props) {
-  const { fields, append, remove } = useFieldArray({ control: props.control, name: 'contacts' })
-  return (
-    <Stack spacing={2} sx={{ gridColumn: '1 / -1' }}>
-      <Typography variant="h6" component="h2">
-        Contacts
-      </Typography>
-      {fields.map(({ id }, row) => (
-        <Stack key={id} direction="row" spacing={1}>
-          <Text
-            {...props}
-            name={`contacts.${row}.name`}
-            label={`Contact ${row + 1}`}
-            rules={{ required: 'Enter a name' }}
-            fullWidth
-          />
-          <Text {...props} name={`contacts.${row}.role`} label={`Role ${row + 1}`} fullWidth />
-          <Button
-            aria-label={`Remove contact ${row + 1}`}
-            onClick={() => remove(row)}
-            disabled={props.disabled}
-            sx={{ flexShrink: 0 }}
-          >
-            Remove
-          </Button>
-        </Stack>
-      ))}
-      <Button onClick={() => append({ name: '', role: '' })} disabled={props.disabled} sx={{ alignSelf: 'start' }}>
-        Add a contact
-      </Button>
-    </Stack>
   )
 }

@@ -1,8 +1,18 @@
-import { Chip, Link, Table, TableBody, TableCell, TableHead, TableRow, Typography } from '@mui/material'
+import { Chip, type ChipProps, Link, Table, TableBody, TableCell, TableHead, TableRow, Typography } from '@mui/material'
 import { useObservable } from 'comity/react'
+import type { DraftState } from 'comity/records'
 import { Link as RouterLink, useLoaderData } from 'react-router'
 import type { Summary } from '../server/shapes.ts'
 import { customers } from './records.ts'
+
+const drafts: Record<DraftState, ChipProps> = {
+  unsaved: { label: 'Your draft', variant: 'outlined' },
+  saving: { label: 'Saving…', variant: 'outlined' },
+  waiting: { label: 'Waits to be sent', color: 'secondary', variant: 'outlined' },
+  login: { label: 'Waits to be sent', color: 'secondary', variant: 'outlined' },
+  refused: { label: 'Save refused', color: 'error' },
+  conflict: { label: 'Needs your answer', color: 'error' },
+}
 
 /** The company's customers, and who is on which. */
 export function ListPage() {
@@ -46,7 +56,7 @@ function People({ id }: { id: string }) {
       {viewers.map(({ user, name }) => (
         <Chip key={user} size="small" label={name} />
       ))}
-      {draft && <Chip size="small" variant="outlined" label="Your draft" />}
+      {draft && <Chip size="small" {...drafts[draft]} />}
     </TableCell>
   )
 }
