@@ -104,6 +104,10 @@ export class Office {
     if (this.#server?.kill('SIGKILL')) await once(this.#server, 'exit')
   }
 
+  get databasePath(): string {
+    return join(this.#folder, 'customers.db')
+  }
+
   /** A customer of Acme that no test has used. */
   nextId(): number {
     return ++this.#lastId
@@ -148,7 +152,7 @@ export class Office {
   }
 
   #query(text: string, ...values: (string | number)[]): Values | undefined {
-    const database = new DatabaseSync(join(this.#folder, 'customers.db'), { timeout: 5_000 })
+    const database = new DatabaseSync(this.databasePath, { timeout: 5_000 })
     try {
       return database.prepare(text).get(...values)
     } finally {
