@@ -275,6 +275,18 @@ test('a customer has one address, and so one lock', async () => {
 
 const contacts = () => office.stored(id)['contacts'] as { id: string; name: string; role: string }[]
 
+async function reusesNoId(): Promise<void> {
+  const [{ request }, url] = [ann.page, `${ann.line.url}/api/customers`]
+  const data = { values: { ...office.stored(id), email: 'short@lived.example' } }
+  const ids = new Set<string>()
+  for (let round = 0; round < 2; round++) {
+    const made = await (await request.post(url, { data, failOnStatusCode: true })).json()
+    await request.delete(`${url}/${made.id}`, { failOnStatusCode: true })
+    ids.add(made.id)
+  }
+  expect(ids.size).toBe(2)
+}
+
 test.describe('rows', () => {
   /** Saves Kim and Lou behind Pat. */
   async function addTwo(person: Person): Promise<void> {
@@ -348,5 +360,109 @@ test.describe('rows', () => {
     office.runJob(id, { contacts: [pat, { ...kim, role: 'Owner' }] })
     await saves(ann)
     expect(contacts()).toEqual([{ ...kim, role: 'Owner' }, pat])
+    await reusesNoId()
   })
+})
+
+test.describe('new and deleted customers', () => {
+  async function fillsNew(person: Person, name: string): Promise<void> {
+    await person.openList()
+    await person.page.getByRole('link', { name: 'New customer' }).click()
+    await expect(heading(person)).toHaveText('New customer')
+    await person.field('Name').fill(name)
+    await person.field('Email').fill(`office@${name}.example`)
+  }
+
+  /** Waits until her page has the address of a stored customer, and makes that the test's own. */
+  async function isCreated(person: Person, name: string): Promise<void> {
+    await expect(person.page).toHaveURL(/customers\/\d+$/)
+    id = Number(person.page.url().split('/').at(-1))
+    await expect(heading(person)).toHaveText(`Customer ${id}`)
+    await expect(person.field('Name')).toHaveValue(name)
+    const list: { name: string }[] = await (await person.page.request.get(`${person.line.url}/api/customers`)).json()
+    expect(list.filter((one) => one.name === name)).toEqual([{ id: `${id}`, name, status: 'Lead' }])
+  }
+
+  test('New keeps its draft, marks a refusal, and then is the page of that customer', async () => {
+    await fillsNew(ann, 'Zinc')
+    await expect(ann.page.getByRole('button', { name: 'Delete' })).toHaveCount(0)
+    await ann.press('Add a contact')
+    await ann.field('Contact 1').fill('Kim')
+    await ann.field('Email').fill(String(office.stored(200)['email']))
+    await ann.press('Save')
+    await isMarked(ann.field('Email'), 'Another customer has this email address')
+    await look(ann, 'new', heading(ann))
+    await goesToList(ann)
+    await expect(ann.page.locator('main header')).toContainText('Save refused')
+    await look(ann, 'new-in-list')
+    await ann.page.getByRole('link', { name: 'New customer' }).click()
+    await expect(ann.field('Contact 1')).toHaveValue('Kim')
+    await ann.field('Email').fill('office@zinc.example')
+    await ann.press('Save')
+    await isCreated(ann, 'Zinc')
+    await says(ann, 'Saved.')
+    expect(contacts()).toEqual([{ id: expect.any(String), name: 'Kim', role: '' }])
+    await ann.field('Phone').fill('111')
+    await saves(ann)
+    await isStored({ phone: '111', version: 2 })
+    await ann.page.goBack()
+    await expect(ann.row(id)).toContainText('Zinc')
+    await ann.page.getByRole('link', { name: 'New customer' }).click()
+    await expect(ann.field('Name')).toBeEditable()
+    await expect(ann.field('Name')).toHaveValue('')
+  })
+
+  test('two people fill New at once, and a save from a tunnel leads to its customer', onlyInAll, async () => {
+    const ben = await office.enter('ben')
+    await fillsNew(ann, 'Tin')
+    await fillsNew(ben, 'Lead')
+    await ann.line.enter('offline')
+    try {
+      await ann.press('Save')
+      await says(ann, 'Not saved yet')
+      await ben.press('Save')
+      await isCreated(ben, 'Lead')
+    } finally {
+      await ann.line.leave()
+    }
+    await isCreated(ann, 'Tin')
+    await ben.quit()
+  })
+
+  test('after a lost answer the page and the list ask her', onlyInAll, async () => {
+    await fillsNew(ann, 'Iron')
+    await ann.page.route('**/api/customers', (route) => route.abort('connectionreset'), { times: 1 })
+    await ann.press('Save')
+    await says(ann, 'Send it')
+    await look(ann, 'unconfirmed')
+    await goesToList(ann)
+    await expect(ann.page.locator('main header')).toContainText('Needs your answer')
+    await ann.page.getByRole('link', { name: 'New customer' }).last().click()
+    await ann.banner.getByRole('button', { name: 'Send it' }).click()
+    await isCreated(ann, 'Iron')
+  })
+
+  test('Delete ends her draft and tells a colleague, unless it fails', async () => {
+    const ben = await office.enter('ben')
+    await Promise.all([ann.open(id), ben.open(id)])
+    await ann.field('Phone').fill('111')
+    await says(ben, 'Ann is editing')
+    await ann.page.route(`**/api/customers/${id}`, failSaves(502))
+    const [dialog] = await Promise.all([
+      ann.page.waitForEvent('dialog', (one) => one.type() === 'alert'),
+      ann.press('Delete'),
+    ])
+    expect(dialog.message()).toBe('The server has a problem')
+    await expect(ann.field('Phone')).toHaveValue('111')
+    await ann.page.unrouteAll()
+    await ann.press('Delete')
+    await expect(heading(ann)).toHaveText('Customers')
+    await says(ben, 'This record was deleted')
+    await ann.page.goBack()
+    await says(ann, /^This record was deleted.$/)
+    await expect(ann.field('Phone')).toHaveValue('')
+    await ben.quit()
+  })
+
+  test('a new customer never gets the id of a deleted one, of which someone may have a draft', reusesNoId)
 })

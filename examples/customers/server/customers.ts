@@ -8,7 +8,7 @@ import { customerShape, type Refusal } from './shapes.ts'
 const missing = { message: 'There is no such customer' }
 
 /** Gives the values to store, or else why they are refused. */
-function check(given: unknown, company: string, id: string) {
+function check(given: unknown, company: string, id = '') {
   const parsed = v.safeParse(customerShape, given)
   if (!parsed.success) {
     const [issue] = parsed.issues
@@ -34,6 +34,13 @@ export const customerRoutes = Router()
     response.json(sql.all`
       SELECT CAST(id AS TEXT) AS id, fields ->> 'name' AS name, fields ->> 'status' AS status
       FROM customers WHERE company = ${response.locals.company} ORDER BY customers.id`)
+  })
+  .post('/', ({ body }, response) => {
+    const { company } = response.locals
+    const { values, refusal } = check(body?.values, company)
+    if (refusal) return response.status(422).json(refusal)
+    const made = sql.run`INSERT INTO customers (company, fields) VALUES (${company}, ${JSON.stringify(values)})`
+    return response.status(201).json({ id: String(made.lastInsertRowid), values, version: 1 })
   })
   .get('/:id', ({ params: { id } }, response) => {
     const row = sql.get`SELECT fields, version FROM customers WHERE id = ${id} AND company = ${response.locals.company}`

@@ -16,8 +16,11 @@ if (!sql.get`SELECT 1 FROM sqlite_schema`) {
     CREATE TABLE accounts (id TEXT PRIMARY KEY, name TEXT NOT NULL, company TEXT NOT NULL);
     CREATE TABLE sessions (token TEXT PRIMARY KEY, account TEXT NOT NULL REFERENCES accounts ON DELETE CASCADE);
     CREATE TABLE customers (
-      id INTEGER PRIMARY KEY, company TEXT NOT NULL, fields TEXT NOT NULL, version INTEGER NOT NULL DEFAULT 1
-    )`)
+      -- A draft of a deleted customer would land on a new one that got its id.
+      id INTEGER PRIMARY KEY AUTOINCREMENT,
+      company TEXT NOT NULL, fields TEXT NOT NULL, version INTEGER NOT NULL DEFAULT 1
+    );
+    PRAGMA user_version = 1`)
   for (const { id, name, company } of sampleAccounts) sql.run`INSERT INTO accounts VALUES (${id}, ${name}, ${company})`
   for (let index = 0; index < 300; index++) {
     const [company, fields] = [index < 200 ? 'Acme' : 'Globex', JSON.stringify(sampleCustomer(index))]

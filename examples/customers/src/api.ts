@@ -33,6 +33,7 @@ export const api = {
   logOut: () => call('DELETE', 'session'),
   list: () => call<Summary[]>('GET', 'customers'),
   load: (id: string) => call<Saved>('GET', pathOf(id)),
+  create: (values: Customer) => call<Saved & { id: string }>('POST', 'customers', { values }),
   save: (id: string, values: Customer, version: unknown) => call<Saved>('PUT', pathOf(id), { values, version }),
   delete: (id: string) => call('DELETE', pathOf(id)),
 }

@@ -31,7 +31,7 @@ export function appOf(account: Account) {
 
 /** The form would say of 062 that it was deleted. */
 function checkId({ params }: LoaderFunctionArgs): void {
-  if (!/^[1-9]\d*$/.test(params.id ?? '')) throw new ApiError(404, { message: 'There is no such customer' })
+  if (!/^(new|[1-9]\d*)$/.test(params.id ?? '')) throw new ApiError(404, { message: 'There is no such customer' })
 }
 
 function ErrorBoundary() {

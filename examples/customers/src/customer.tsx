@@ -1,5 +1,6 @@
 import { Button, Stack, Typography } from '@mui/material'
 import { RecordBanner, useRecord } from 'comity/records/react'
+import { useEffect } from 'react'
 import { useForm } from 'react-hook-form'
 import { useNavigate, useParams } from 'react-router'
 import type { Customer } from '../server/shapes.ts'
@@ -16,11 +17,22 @@ export function CustomerPage() {
   const record = useRecord(customers, id, form)
   useMarks(record, form)
   const disabled = !record.mayEdit
-  const remove = () => confirm('Delete this customer?') && api.delete(id).then(() => navigate('/'), alert)
+  // A new customer gets its id from the backend, which can be long after her press of Save.
+  useEffect(() => {
+    if (record.id !== id) navigate(`/customers/${record.id}`, { replace: true })
+  }, [record.id, id, navigate])
+
+  async function remove(): Promise<void> {
+    if (!confirm('Delete this customer?')) return
+    await api.delete(id)
+    customers.deleted(id)
+    navigate('/')
+  }
+
   return (
     <Stack component="form" spacing={2} onSubmit={form.handleSubmit(record.save)} noValidate>
       <Typography variant="h5" component="h1">
-        Customer {id}
+        {id === 'new' ? 'New customer' : `Customer ${id}`}
       </Typography>
       <RecordBanner record={record} />
       <Fields control={form.control} disabled={disabled} />
@@ -31,9 +43,16 @@ export function CustomerPage() {
         <Button onClick={record.discard} disabled={disabled}>
           Cancel
         </Button>
-        <Button color="error" onClick={remove} disabled={disabled} sx={{ ml: 'auto' }}>
-          Delete
-        </Button>
+        {id !== 'new' && (
+          <Button
+            color="error"
+            onClick={() => remove().catch(({ message }) => alert(message))}
+            disabled={disabled}
+            sx={{ ml: 'auto' }}
+          >
+            Delete
+          </Button>
+        )}
       </Stack>
     </Stack>
   )

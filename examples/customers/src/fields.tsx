@@ -25,7 +25,7 @@ const countries = [
   { code: 'GB', label: 'United Kingdom' },
 ]
 
-/** What the form shows until its customer is loaded. */
+/** A new customer, and what the form shows until another one is loaded. */
 export const blank: Customer = {
   name: '',
   email: '',

@@ -1,4 +1,16 @@
-import { Chip, type ChipProps, Link, Table, TableBody, TableCell, TableHead, TableRow, Typography } from '@mui/material'
+import {
+  Button,
+  Chip,
+  type ChipProps,
+  Link,
+  Stack,
+  Table,
+  TableBody,
+  TableCell,
+  TableHead,
+  TableRow,
+  Typography,
+} from '@mui/material'
 import { useObservable } from 'comity/react'
 import type { DraftState } from 'comity/records'
 import { Link as RouterLink, useLoaderData } from 'react-router'
@@ -12,6 +24,7 @@ const drafts: Record<DraftState, ChipProps> = {
   login: { label: 'Waits to be sent', color: 'secondary', variant: 'outlined' },
   refused: { label: 'Save refused', color: 'error' },
   conflict: { label: 'Needs your answer', color: 'error' },
+  unconfirmed: { label: 'Needs your answer', color: 'error' },
 }
 
 /** The company's customers, and who is on which. */
@@ -19,9 +32,15 @@ export function ListPage() {
   const list = useLoaderData<Summary[]>()
   return (
     <>
-      <Typography variant="h5" component="h1" gutterBottom>
-        Customers
-      </Typography>
+      <Stack component="header" direction="row" sx={{ flexWrap: 'wrap', alignItems: 'center', gap: 1, mb: 1 }}>
+        <Typography variant="h5" component="h1" sx={{ width: { xs: 1, sm: 'auto' }, mr: 'auto' }}>
+          Customers
+        </Typography>
+        <Button component={RouterLink} to="/customers/new" variant="contained">
+          New customer
+        </Button>
+        <Activity id="new" />
+      </Stack>
       <Table size="small" sx={{ 'td, th': { px: 1 }, '.MuiChip-root': { m: 0.25 } }}>
         <TableHead>
           <TableRow>
@@ -39,7 +58,9 @@ export function ListPage() {
                 </Link>
               </TableCell>
               <TableCell>{status}</TableCell>
-              <People id={id} />
+              <TableCell>
+                <Activity id={id} />
+              </TableCell>
             </TableRow>
           ))}
         </TableBody>
@@ -48,15 +69,15 @@ export function ListPage() {
   )
 }
 
-function People({ id }: { id: string }) {
+function Activity({ id }: { id: string }) {
   const { editor, viewers = [], draft } = useObservable(customers.observe()).get(id) ?? {}
   return (
-    <TableCell>
+    <>
       {editor && <Chip size="small" color="primary" label={`${editor.name} is editing`} />}
       {viewers.map(({ user, name }) => (
         <Chip key={user} size="small" label={name} />
       ))}
       {draft && <Chip size="small" {...drafts[draft]} />}
-    </TableCell>
+    </>
   )
 }

@@ -4,4 +4,4 @@ import { recordsOf } from 'comity/records'
 import { api } from './api.ts'
 
 export const room = openRoom('crm', { login: true })
-export const customers = recordsOf(room, 'customer', { load: api.load, save: api.save })
+export const customers = recordsOf(room, 'customer', { load: api.load, save: api.save, create: api.create })
