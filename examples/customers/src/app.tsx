@@ -1,4 +1,4 @@
-import { Alert, AppBar, Button, Container, Link, Toolbar, Typography } from '@mui/material'
+import { Alert, AlertTitle, AppBar, Button, Container, Link, Toolbar, Typography } from '@mui/material'
 import { forgetRoom } from 'comity/app'
 import { useState } from 'react'
 import {
@@ -59,12 +59,15 @@ function Frame({ account }: { account: Account }) {
         </Toolbar>
       </AppBar>
       <Container component="main" maxWidth="md" sx={{ py: 2 }}>
-        {error && (
-          <Alert severity="error" sx={{ mb: 2 }}>
-            You are still logged in. {error.message}, so please try again.
+        {/* Comity has closed her forms by then. */}
+        {error ? (
+          <Alert severity="error">
+            <AlertTitle component="h1">You are still logged in</AlertTitle>
+            {error.message}. Please log out again.
           </Alert>
+        ) : (
+          <Outlet />
         )}
-        <Outlet />
       </Container>
     </>
   )

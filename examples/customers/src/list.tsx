@@ -51,7 +51,7 @@ export function ListPage() {
         </TableHead>
         <TableBody>
           {list.map(({ id, name, status }) => (
-            <TableRow key={id} hover>
+            <TableRow key={id}>
               <TableCell>
                 <Link component={RouterLink} to={`/customers/${id}`}>
                   {name}
