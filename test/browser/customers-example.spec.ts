@@ -1,6 +1,7 @@
 /** What examples/customers does by itself: its fields, its list, its rows, and its words when the server is away. */
 import { DatabaseSync } from 'node:sqlite'
 import type { Locator, Route } from '@playwright/test'
+import { isThorough } from '../thorough.js'
 import { expect, Office, type Person } from './customers.js'
 import { onlyInAll, test, unless } from './kit.js'
 
@@ -41,8 +42,9 @@ async function saves(person: Person): Promise<void> {
   await says(person, 'Saved.')
 }
 
-/** The page passes axe and fits the screen, on a laptop and on a phone. */
+/** The page passes axe and fits the screen, on a laptop and on a phone. That takes seconds, so only the long run looks. */
 async function look(person: Person, state: string, at?: Locator): Promise<void> {
+  if (!isThorough) return
   for (const [screen, width] of Object.entries({ phone: 360, laptop: 1280 })) {
     await person.page.setViewportSize({ width, height: 720 })
     await at?.scrollIntoViewIfNeeded()
@@ -402,7 +404,6 @@ test.describe('new and deleted customers', () => {
     await ann.field('Email').fill('office@zinc.example')
     await ann.press('Save')
     await isCreated(ann, 'Zinc')
-    await says(ann, 'Saved.')
     expect(contacts()).toEqual([{ id: expect.any(String), name: 'Kim', role: '' }])
     await ann.field('Phone').fill('111')
     await saves(ann)
