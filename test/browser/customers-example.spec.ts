@@ -183,6 +183,16 @@ test.describe('without the server or a login', () => {
       await expect(ann.field('Phone')).toHaveValue(/^020/)
     })
 
+  test('a server that stays silent counts as away', onlyInAll, async () => {
+    const cleo = await office.enter('cleo')
+    await cleo.page.clock.install()
+    await cleo.page.route('**/api/session', () => {})
+    await Promise.all([cleo.page.waitForRequest('**/api/session'), cleo.page.goto(cleo.line.url)])
+    await cleo.page.clock.fastForward(30_000)
+    await warns(cleo, 'The server cannot be reached')
+    await cleo.quit()
+  })
+
   test('a page whose code has not come offers Reload', onlyInAll, async () => {
     await ann.page.route('**/assets/app-*.js', (route) => route.abort())
     await ann.page.goto(ann.line.url)

@@ -12,11 +12,14 @@ export class ApiError extends Error {
 }
 
 async function call<T>(method: string, path: string, body?: object): Promise<T> {
+  // A bad line can stay silent for minutes.
+  const patience = new AbortController()
+  setTimeout(() => patience.abort(), 30_000)
   const response = await fetch(`/api/${path}`, {
     method,
     headers: { 'content-type': 'application/json' },
     body: body ? JSON.stringify(body) : null,
-    signal: AbortSignal.timeout(30_000),
+    signal: patience.signal,
   }).catch(() => {
     throw new ApiError(0, { message: 'The server cannot be reached' })
   })
