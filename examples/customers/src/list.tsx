@@ -1,17 +1,46 @@
-import { Chip, Link, Table, TableBody, TableCell, TableHead, TableRow, Typography } from '@mui/material'
+import {
+  Button,
+  Chip,
+  type ChipProps,
+  Link,
+  Stack,
+  Table,
+  TableBody,
+  TableCell,
+  TableHead,
+  TableRow,
+  Typography,
+} from '@mui/material'
 import { useObservable } from 'comity/react'
+import type { DraftState } from 'comity/records'
 import { Link as RouterLink, useLoaderData } from 'react-router'
 import type { Summary } from '../server/shapes.ts'
 import { customers } from './records.ts'
+
+const drafts: Record<DraftState, ChipProps> = {
+  unsaved: { label: 'Your draft', variant: 'outlined' },
+  saving: { label: 'Saving…', variant: 'outlined' },
+  waiting: { label: 'Waits to be sent', color: 'secondary', variant: 'outlined' },
+  login: { label: 'Waits to be sent', color: 'secondary', variant: 'outlined' },
+  refused: { label: 'Save refused', color: 'error' },
+  conflict: { label: 'Needs your answer', color: 'error' },
+  unconfirmed: { label: 'Needs your answer', color: 'error' },
+}
 
 /** The company's customers, and who is on which. */
 export function ListPage() {
   const list = useLoaderData<Summary[]>()
   return (
     <>
-      <Typography variant="h5" component="h1" gutterBottom>
-        Customers
-      </Typography>
+      <Stack component="header" direction="row" sx={{ flexWrap: 'wrap', alignItems: 'center', gap: 1, mb: 1 }}>
+        <Typography variant="h5" component="h1" sx={{ width: { xs: 1, sm: 'auto' }, mr: 'auto' }}>
+          Customers
+        </Typography>
+        <Button component={RouterLink} to="/customers/new" variant="contained">
+          New customer
+        </Button>
+        <Activity id="new" />
+      </Stack>
       <Table size="small" sx={{ 'td, th': { px: 1 }, '.MuiChip-root': { m: 0.25 } }}>
         <TableHead>
           <TableRow>
@@ -22,14 +51,16 @@ export function ListPage() {
         </TableHead>
         <TableBody>
           {list.map(({ id, name, status }) => (
-            <TableRow key={id} hover>
+            <TableRow key={id}>
               <TableCell>
                 <Link component={RouterLink} to={`/customers/${id}`}>
                   {name}
                 </Link>
               </TableCell>
               <TableCell>{status}</TableCell>
-              <People id={id} />
+              <TableCell>
+                <Activity id={id} />
+              </TableCell>
             </TableRow>
           ))}
         </TableBody>
@@ -38,15 +69,15 @@ export function ListPage() {
   )
 }
 
-function People({ id }: { id: string }) {
+function Activity({ id }: { id: string }) {
   const { editor, viewers = [], draft } = useObservable(customers.observe()).get(id) ?? {}
   return (
-    <TableCell>
+    <>
       {editor && <Chip size="small" color="primary" label={`${editor.name} is editing`} />}
       {viewers.map(({ user, name }) => (
         <Chip key={user} size="small" label={name} />
       ))}
-      {draft && <Chip size="small" variant="outlined" label="Your draft" />}
-    </TableCell>
+      {draft && <Chip size="small" {...drafts[draft]} />}
+    </>
   )
 }
