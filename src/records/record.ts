@@ -61,7 +61,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
   readonly #form: ShownForm
   /** The form's values before its first record. */
   readonly #blank: Values
-  /** The path of the page that shows the record. */
+  /** The path of the page that shows the record. That of a record which this form has made comes with her next change. */
   #page: string | undefined
   #id: RecordId
   /** The key of its draft. That of a new record changes, and `#keyed` aborts then. */
@@ -93,7 +93,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     const { signal } = this.#end
     this.#id = id
     this.#parts = parts
-    this.#page = globalThis.location && location.pathname + location.search + location.hash
+    this.#page = pathOfPage()
     const before = uses.get(form)
     before?.record.close()
     this.#form = new ShownForm(
@@ -324,7 +324,8 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     const values = isShown ? { ...draft.values, ...only(to, fields) } : applied(draft.values, from, to)
     const beside = Object.keys(datesIn(only(to, fields))).length > 0 ? datesIn(draft.base) : draft.beside
     this.#ending = undefined
-    const page = this.#page ?? draft.page
+    this.#page ??= pathOfPage()
+    const page = this.#page
     this.#parts.drafts.set(this.#key, { ...draft, ...joinKinds(draft, this.#form.kinds), values, beside, page })
     if (this.#hasDraft) this.#turn.want()
   }
@@ -500,4 +501,8 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     const ofSave = draft && this.#parts.sender.errorOf(this.#key, draft)
     return this.#formError ?? this.#unparsed ?? ofSave ?? this.#loadError
   }
+}
+
+function pathOfPage(): string | undefined {
+  return globalThis.location && location.pathname + location.search + location.hash
 }

@@ -71,7 +71,7 @@ const english: BannerWords = {
   loading: 'Loading…',
   notLoaded: (why) => `The record could not be loaded: ${why}`,
   deleted: 'This record was deleted.',
-  loggedOut: 'You have logged out.',
+  loggedOut: 'This form was closed for a logout. Log in again, or reload the page.',
   otherAccount: 'Another account has logged in at this browser. Reload the page to go on with that account.',
   viewing: (names) => `Also here: ${names.join(', ')}.`,
   editing: (name, since) => `${name} is editing, since ${timeOf(since)}.`,

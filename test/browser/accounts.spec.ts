@@ -90,7 +90,7 @@ test.describe('one page, one account', () => {
     const leaving = page.evaluate(() => app.logOut())
     await press(page, 'Log out anyway')
     await leaving
-    await says(second, 'You have logged out')
+    await says(second, 'closed for a logout')
     await expect(name(second)).toBeDisabled()
     expect(JSON.stringify(await hers.storageState({ indexedDB: true }))).not.toMatch(/Ann|A draft|After the login/)
   })

@@ -100,13 +100,20 @@ it('only a deletion that has passed ends her draft', async () => {
   expect(customers.deleted.mock.calls).toEqual([['8']])
 })
 
-it('the session ends only if the person leaves', async () => {
-  const [fetch, forgetRoom] = [vi.fn(), vi.fn().mockRejectedValueOnce(new Error('she stays'))]
-  const logOut = () => evaluate(blockOf(page, 'forgetRoom('), { room: {}, forgetRoom, fetch })
+it('the session ends only if the person leaves, and she hears if it has not', async () => {
+  const alert = vi.fn()
+  const [fetch, forgetRoom] = [
+    vi.fn().mockResolvedValueOnce({ ok: true }).mockRejectedValue(new TypeError()),
+    vi.fn().mockRejectedValueOnce(new Error('she stays')),
+  ]
+  const logOut = () => evaluate(blockOf(page, 'forgetRoom('), { room: {}, forgetRoom, fetch, alert })
   await expect(logOut()).rejects.toThrow('she stays')
   expect(fetch).not.toHaveBeenCalled()
   await logOut()
   expect(fetch).toHaveBeenCalledOnce()
+  expect(alert).not.toHaveBeenCalled()
+  await logOut()
+  expect(alert).toHaveBeenCalledOnce()
 })
 
 itRunsEveryBlock(page, { 'function Shared(': '`test/browser/record-apps.spec.ts` runs it in react-admin' })

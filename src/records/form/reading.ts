@@ -35,6 +35,8 @@ export class Reader {
   readonly #controls: Controls
   /** The controls whose text the browser cannot parse. Their fields keep their values, although the form gives none. */
   readonly #unparsed = new Map<Control, Path>()
+  /** The control of her last input, and its field's value before she began there. */
+  #begun: { readonly control: Control; readonly value: unknown } | undefined
 
   constructor(controls: Controls) {
     this.#controls = controls
@@ -48,6 +50,7 @@ export class Reader {
   clear(): void {
     for (const control of this.#unparsed.keys()) control.value = ''
     this.#unparsed.clear()
+    this.#begun = undefined
   }
 
   read({ shown, seen, now, named, control }: Look, base: Values): Reading {
@@ -75,9 +78,12 @@ export class Reader {
       if (!control || !this.#shows(control, path, unsaved)) return unsaved
       isTyped = true
       this.#controls.learn(control, path)
+      if (this.#begun?.control !== control || isAlike(current, valueAt(base, path)))
+        this.#begun = { control, value: current }
       if (!control.validity.badInput) return typeof unsaved === 'number' ? exact(unsaved, control) : unsaved
       this.#unparsed.set(control, path)
-      return current
+      // On her way to 31 June the control has shown 3 June, which she never meant.
+      return control.type === 'number' ? current : this.#begun.value
     }
     const whole: Rules['whole'] = (three, path, walkParts) =>
       Array.isArray(three.unsaved) && hasCome(three, path) ? three.current : walkParts()

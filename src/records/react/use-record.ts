@@ -80,8 +80,12 @@ export function useRecord<V, I>(records: Records<V, I>, id: I | 'new', form: obj
   // An app resets a `<form>` by giving it another key, and its ref then has another element.
   const [renewals, setRenewals] = useState(0)
   const opened = useRef<unknown>(undefined)
-  const key = useMemo(() => ({ records, id, form: stable, renewals }), [records, id, stable, renewals])
   const [shown, setShown] = useState<{ key: unknown; record: OpenRecord }>()
+  // A form that has made its record stays open when the app goes to that record's address, so her focus stays.
+  const [asked, setAsked] = useState({ id, round: 0 })
+  const isMade = asked.id === 'new' && `${shown?.record.current.id}` === `${id}`
+  if (!Object.is(asked.id, id)) setAsked({ id, round: asked.round + (isMade ? 0 : 1) })
+  const key = useMemo(() => ({ records, id, form: stable, renewals }), [records, asked.round, stable, renewals])
 
   useEffect(() => {
     opened.current = formIn(key.form)
@@ -104,7 +108,20 @@ export function useRecord<V, I>(records: Records<V, I>, id: I | 'new', form: obj
   )
   return useMemo(() => {
     const { save, discard, send, ask, withdraw, takeOver, handOver, decline, answer } = record
-    return { id: id as RecordId, ...state, save, discard, send, ask, withdraw, takeOver, handOver, decline, answer }
+    const { id: now = id as RecordId } = state as Partial<RecordState>
+    return {
+      ...state,
+      id: `${now}` === `${id}` ? (id as RecordId) : now,
+      save,
+      discard,
+      send,
+      ask,
+      withdraw,
+      takeOver,
+      handOver,
+      decline,
+      answer,
+    }
   }, [id, record, state])
 }
 
