@@ -118,11 +118,9 @@ test.describe('one page, one account', () => {
     await name(page).fill('Hers')
     const slow = new AbortController()
     site.before = () => once(slow.signal, 'abort').then(() => false)
-    const checked = page.waitForResponse((one) => Boolean(one.request().postData()?.includes('"login"')), {
-      timeout: 5_000,
-    })
+    const checked = page.waitForResponse((one) => Boolean(one.request().postData()?.includes('"login"')))
     await press(page, 'Save')
-    await checked.catch(() => {})
+    await (await checked).finished()
     await site.logIn(hers, 'Ben')
     site.before = () => false
     slow.abort()
