@@ -107,6 +107,15 @@ it.each([
   expect(writers()).toEqual(['ann'])
 })
 
+it('asks also about a draft that begins after the page was left, while the server is away', async () => {
+  const { ann, browser, database, writers } = await loggedIn()
+  database.identify = 'silent'
+  ann.events.dispatchEvent(new Event('blur'))
+  browser.session = 'ben'
+  ann.type({ phone: '222' })
+  expect([await ann.save(), ann.record.current.unconfirmed, writers()]).toEqual(['waiting', 'unchecked', []])
+})
+
 it("saves while Comity's server is away: at once if she has stayed in the page, and else at her word", async () => {
   const { ann, database, done, writers } = await loggedIn()
   database.identify = 'silent'
@@ -117,6 +126,8 @@ it("saves while Comity's server is away: at once if she has stayed in the page, 
   expect(await ann.save()).toBe('waiting')
   await done(ann.record.send())
   expect([writers().length, database.values['phone']]).toEqual([2, '333'])
+  ann.type({ phone: '444' })
+  expect(await ann.save()).toBe('saved')
 })
 
 it.each([

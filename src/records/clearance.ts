@@ -7,12 +7,16 @@ export type Verdict = 'confirmed' | 'trusted' | 'login' | 'unchecked'
 
 export class Clearance {
   readonly #drafts: Drafts
-  /** The drafts that she has begun in this page without leaving it since. A login elsewhere needs a person who leaves. */
+  /** The drafts that she has begun in this page. A stored one may be another person's. */
   readonly #begun = new Set<string>()
-  /** Those that she has told the page to send, likewise. */
+  /** Those that she has told the page to send, without leaving it since. */
   readonly #allowed = new Set<string>()
   /** Those whose Save another account's person may have pressed, until the server tells who has the browser. */
   readonly #pressed = new Set<string>()
+  /** How often the page was left or has lost its login. A login elsewhere needs a person who leaves. */
+  #absences = 0
+  /** That number when she was last known to be at this page with her login. */
+  #vouchedAt = 0
 
   constructor(drafts: Drafts, { events }: Surroundings, signal: AbortSignal) {
     this.#drafts = drafts
@@ -26,17 +30,21 @@ export class Clearance {
 
   allow(key: string): void {
     this.#allowed.add(key)
+    this.#vouchedAt = this.#absences
   }
 
   /** Asks at once, so that a slow save is known to be hers. */
   notePressed(key: string): void {
+    const absences = this.#absences
     this.#pressed.add(key)
-    void this.verdict(key)
+    void this.verdict(key).then((verdict) => {
+      if (verdict === 'confirmed') this.#vouchedAt = Math.max(this.#vouchedAt, absences)
+    })
   }
 
   /** A login may follow. */
   readonly distrust = (): void => {
-    this.#begun.clear()
+    this.#absences += 1
     this.#allowed.clear()
   }
 
@@ -46,7 +54,8 @@ export class Clearance {
     const answer = (await this.#drafts.place?.confirm()) ?? 'yes'
     if (answer === 'yes' || this.#drafts.state === 'ended') for (const one of pressed) this.#pressed.delete(one)
     if (answer === 'yes' || answer === 'no') return answer === 'yes' ? 'confirmed' : 'login'
-    if (!this.#allowed.has(key) && !(answer === 'silent' && this.#begun.has(key))) return 'unchecked'
+    const hasStayed = this.#vouchedAt === this.#absences && this.#begun.has(key)
+    if (!this.#allowed.has(key) && !(answer === 'silent' && hasStayed)) return 'unchecked'
     this.#pressed.delete(key)
     return 'trusted'
   }

@@ -123,7 +123,9 @@ it.each(inTurns([2], range(60, 1), 10))(
     }
     const saved = [...database.rows.values()].flatMap(({ values }) => wordsOf(values))
     expect(saved.length, 'no word is in two records').toBe(new Set(saved).size)
-    expect([...promised].filter((word) => !saved.includes(word) && !listed.includes(word))).toEqual([])
+    // Her answer to a question may replace what her other tab has sent.
+    const sent = database.writes.flatMap(({ values }) => wordsOf(values))
+    expect([...promised].filter((word) => !sent.includes(word) && !listed.includes(word))).toEqual([])
     expect(count).toBeGreaterThan(3)
     await until(() => !cem.record.current.editor, 60_000)
   },
