@@ -67,12 +67,14 @@ export class CompressedSender {
   async #stream(path: string, response: ServerResponse, headers: Record<string, string>): Promise<boolean> {
     if (this.#freeStreams === 0) return false
     this.#freeStreams -= 1
+    const file = await open(path).catch(() => null)
     try {
-      const file = await open(path).catch(() => null)
       if (file) await pipeline(file.createReadStream(), createGzip(), response.writeHead(200, headers))
       return file !== null
     } finally {
       this.#freeStreams += 1
+      // `pipeline` leaves it open if the visitor has left already, and Node ends a process that collects an open file.
+      await file?.close()
     }
   }
 }
