@@ -39,6 +39,7 @@ it('goes on after a logout and a login, in that tab and in a second one', async 
   const second = await sit('ann')
   ann.type({ phone: '222' })
   ann.logOut()
+  ann.type({ phone: '333' })
   // The app ends the session only now.
   await pass(3_000)
   expect([ann.texts.size, ann.record.current.status, second.record.current.status]).toEqual([

@@ -57,6 +57,8 @@ export interface Draft extends Kinds {
 export interface Fault {
   readonly state: 'waiting' | 'login' | 'refused'
   readonly message: string
+  /** True if the request had a secret, which the backend's reason may repeat. */
+  readonly mayHaveSecret?: boolean | undefined
   /** No page tries again before that time, ms since 1970. */
   readonly retryAt?: number | undefined
 }

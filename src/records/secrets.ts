@@ -37,8 +37,15 @@ export function storedOf(draft: Draft): Draft {
     lacksSecrets ||= part !== values
     return part
   })
-  if (!lacksSecrets) return draft
-  return { ...open, lacksSecrets, ...(savesSecret(draft) && { due: undefined, typed: undefined, fault: undefined }) }
+  const { fault } = draft
+  if (!lacksSecrets && !fault?.mayHaveSecret) return draft
+  const plain = fault?.mayHaveSecret && { fault: { state: fault.state, message: 'The server has refused the save.' } }
+  return {
+    ...open,
+    lacksSecrets,
+    ...plain,
+    ...(savesSecret(draft) && { due: undefined, typed: undefined, fault: undefined }),
+  }
 }
 
 export function savesSecret({ base, due, secrets }: Draft): boolean {

@@ -11,6 +11,7 @@ import { asError, isPassing, reasonOf, retryAfterOf, statusOf } from './failure.
 import { isNewKey } from './ids.js'
 import type { NewDrafts } from './new-drafts.js'
 import { deleted, isDeletion, loadMerge, Rounds, type Stale } from './rounds.js'
+import { savesSecret } from './secrets.js'
 import { pauseAfter, type Surroundings, whenWoken } from './surroundings.js'
 import type { SaveOutcome, Unconfirmed } from './types.js'
 import { isAlike, only } from './values.js'
@@ -258,9 +259,10 @@ export class Sender {
   /** `pause`: no page tries again for so long, ms. */
   #fail(key: string, state: Fault['state'], thrown: unknown, pause = 0): 'waiting' {
     const error = asError(thrown)
-    const fault = { state, message: reasonOf(error), retryAt: pause ? this.#now + pause : undefined }
+    const retryAt = pause ? this.#now + pause : undefined
     this.#errors.set(key, error)
     this.#drafts.update(key, (draft) => {
+      const fault = { state, message: reasonOf(error), retryAt, mayHaveSecret: savesSecret(draft) || undefined }
       const unconfirmed = draft.unconfirmed === 'unchecked' ? undefined : draft.unconfirmed
       return draft.due ? { ...draft, fault, unconfirmed, ...(state === 'refused' && { due: undefined }) } : draft
     })

@@ -95,6 +95,16 @@ it('is listed with the reason when the backend refuses it in a later page', asyn
   expect(listed()['1']).toMatchObject({ why: 'refused', message: 'No such phone' })
 })
 
+it('stores no reason of a refusal that may repeat her password', async () => {
+  const { desk, database } = await planOffice({ name: 'Acme', password: '' })
+  const ann = await desk('ann')
+  database.before = (call) => call === 'save' && Promise.reject(httpError(422, '"hunter2" is too short'))
+  ann.type({ name: 'Birch', password: 'hunter2' })
+  await expect(ann.save()).rejects.toThrow('hunter2')
+  expect([ann.record.current.error?.message, ann.listed()['1']?.why]).toEqual(['"hunter2" is too short', 'refused'])
+  expect([...ann.texts.values(), ...ann.browser.disk.values()].join()).not.toContain('hunter2')
+})
+
 it('lists the draft of a record that was deleted while she was away', async () => {
   const { desk, tab, database, pass, until } = await planOffice()
   const ann = await desk('ann')
