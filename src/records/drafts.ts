@@ -154,7 +154,7 @@ export class Drafts {
     this.#remember(key, text, draft)
     if (text === before) return
     this.#texts.write(this.#prefix + key, text)
-    if (!text !== !before || listed || (old && listedOf(old, this.#kind))) this.#place?.changed()
+    if (!text !== !before || encode(listed) !== encode(old && listedOf(old, this.#kind))) this.#place?.changed()
     // A save that has ended must not return with a browser that is killed.
     if (old?.dueAt && (!draft || (old.due && !draft.due))) void this.flush(key)
   }

@@ -1,11 +1,10 @@
 /** The drafts of new records. A form claims one, so that two tabs make two records. */
 import { stateOf } from './draft.js'
 import type { Drafts } from './drafts.js'
-import { isNewKey, newKey } from './ids.js'
+import { isNewKey } from './ids.js'
 import type { Surroundings } from './surroundings.js'
 
 export class NewDrafts {
-  readonly make: () => string = newKey
   readonly #drafts: Drafts
   readonly #surroundings: Surroundings
   /** The keys that this page's forms have. */

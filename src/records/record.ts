@@ -14,7 +14,7 @@ import { asError, isPassing, retryAfterOf } from './failure.js'
 import type { Change } from './form/judge.js'
 import { ShownForm } from './form/shown-form.js'
 import { outputOfNew } from './form/submits.js'
-import { newId } from './ids.js'
+import { newId, newKey } from './ids.js'
 import type { NewDrafts } from './new-drafts.js'
 import { folded } from './paths.js'
 import { withoutSecrets, withSecretsOf } from './secrets.js'
@@ -106,7 +106,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     if (before) this.#form.clear(before.blank, before.record.#form.shown)
     if (this.#isNew) this.#status = 'ready'
     if (this.#isNew) this.#saved = { values: this.#blank, version: null }
-    this.#useKey(this.#isNew ? parts.newDrafts.make() : `${id}`)
+    this.#useKey(this.#isNew ? newKey() : `${id}`)
 
     backend.answered.add((one, record, order) => one === this.#key && this.#hear(record, order), signal)
     sender.saved.add((one) => {
@@ -192,14 +192,14 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
   }
 
   readonly discard = (): void => {
-    const { drafts, newDrafts, sender } = this.#parts
+    const { drafts, sender } = this.#parts
     if (this.#end.signal.aborted || drafts.areClosed) return
     this.#take()
     const [key, hasGone] = [this.#key, sender.isOut(this.#key)]
     this.#ending = hasGone ? 'goneOut' : 'discarded'
     drafts.set(key, undefined)
     // Her next typing is another record.
-    if (this.#isNew) this.#useKey(newDrafts.make())
+    if (this.#isNew) this.#useKey(newKey())
     void hasGone?.then((mayHavePassed) => {
       if (!mayHavePassed && this.#ending === 'goneOut') this.#ending = 'discarded'
       this.#show()

@@ -1,4 +1,4 @@
-/** Suspends the room of a page that nobody uses. The server's checks of its login would keep an idle session alive. */
+/** Suspends the room of a page that gets no input. The server's checks of its login would keep an idle session alive. */
 import { peerOf } from '../../client/entry-peer.js'
 import type { AnyRoom } from '../any-room.js'
 

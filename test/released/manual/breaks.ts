@@ -38,7 +38,7 @@ export const breaks: readonly DeliberateBreak[] = [
     upgrade: 'Give `space` in each answer of `identify`: `null` if all accounts share their rooms, which keeps them.',
     types: ['Login.space is required now', 'Login.space may now be null', 'Login.space no longer takes undefined'],
   },
-  { upgrade: 'Pass `stayAwake: true` beside `login` in a page that nobody touches.' },
+  { upgrade: 'Pass `stayAwake: true` beside `login` in a page that gets no input.' },
   { upgrade: 'With `--identify` and `--trust-proxy`, let the proxy set `X-Forwarded-Host` and `X-Forwarded-Proto`.' },
   { upgrade: "Pass `create` if a form has the id `'new'`." },
   { upgrade: "Compare the result of `record.save(formData)` with `'refused'`, since it no longer rejects then." },
