@@ -17,11 +17,11 @@ export type Loaded = Versioned<Values>
 export class Backend {
   /** Each answer, with null for a deleted record. An answer with a lower `order` may be older. */
   readonly answered: Listeners<[key: string, record: Loaded | null, order: number]> = new Listeners()
-  readonly #options: RecordsOptions<Values>
+  readonly #options: Partial<RecordsOptions<Values>>
   readonly #clock: Clock
   #order = 0
 
-  constructor(options: RecordsOptions<Values>, clock: Clock) {
+  constructor(options: Partial<RecordsOptions<Values>>, clock: Clock) {
     this.#options = options
     this.#clock = clock
   }
@@ -29,7 +29,7 @@ export class Backend {
   async load(id: RecordId): Promise<Loaded | null> {
     const order = ++this.#order
     const call = `load(${JSON.stringify(id)})`
-    const answer = await this.#call(call, () => this.#options.load(id)).catch((error: unknown) => {
+    const answer = await this.call(call, () => this.#options.load?.(id)).catch((error: unknown) => {
       if (isMissing(error)) return null
       throw error
     })
@@ -38,10 +38,11 @@ export class Backend {
     return record
   }
 
-  async save(id: RecordId, values: Values, version: RecordVersion): Promise<Loaded> {
+  /** Undefined if the browser posts it as a form, whose answer only a later load can tell. */
+  async save(id: RecordId, values: Values, version: RecordVersion): Promise<Loaded | undefined> {
     const call = `save(${JSON.stringify(id)})`
     const record = checkAnswer(
-      await this.#call(call, () => this.#options.save(id, unfolded(copyOf(values, call)), version)),
+      await this.call(call, () => this.#options.save?.(id, unfolded(copyOf(values, call)), version)),
       call,
     )
     this.answered.tell(`${id}`, record, ++this.#order)
@@ -50,13 +51,13 @@ export class Backend {
 
   async create(values: Values): Promise<Loaded & { readonly id: RecordId }> {
     const call = 'create()'
-    const answer = await this.#call(call, () => this.#options.create?.(unfolded(copyOf(values, call))))
+    const answer = await this.call(call, () => this.#options.create?.(unfolded(copyOf(values, call))))
     const [record, { id }] = [checkAnswer(answer, call), Object(answer)]
     if (!isId(id) || id === newId) throw malformed(`the answer of ${call}`, 'id', "the record's id", typeOf(id))
     return { ...record, id }
   }
 
-  #call(call: string, run: () => unknown): Promise<unknown> {
+  protected call(call: string, run: () => unknown): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const late = (): void =>
         reject(new RecordError('timeout', `${call} has not answered within ${answerWithin / 1_000} s`))

@@ -42,8 +42,8 @@ export function showBanner(parent: Element, record: OpenRecord, options?: Banner
 
 export type Draw = (state: RecordState, actions: RecordActions, words: BannerWords) => void
 
-/** Gives `host` its shadow root. */
-export function drawIn(host: HTMLElement): Draw {
+/** Gives `host` its shadow root. `lacksCancel` is that of `lineOf`. */
+export function drawIn(host: HTMLElement, lacksCancel = false): Draw {
   const [status, alert] = [live('p', 'status'), live('p', 'alert')]
   const [buttons, questions] = [part(element('div', 'buttons'), 'buttons'), element('div')]
   const text = part(element('div', 'text', status, alert), 'text')
@@ -76,7 +76,7 @@ export function drawIn(host: HTMLElement): Draw {
   }
 
   return (state, actions, words) => {
-    const line = lineOf(state, words)
+    const line = lineOf(state, words, lacksCancel)
     latest = [state, actions, words]
     banner.className = line.tone
     host.toggleAttribute('data-pinned', line.isPinned)

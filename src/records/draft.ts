@@ -50,6 +50,10 @@ export interface Draft extends Kinds {
   readonly seenAt?: number | undefined
   /** The path of the page on which she has changed it. */
   readonly page?: string | undefined
+  /** The name and value of the button that she has pressed in a form that posts. */
+  readonly button?: readonly [name: string, value: string] | undefined
+  /** True if only her page can send what is due, as with a chosen file. */
+  readonly needsPage?: boolean | undefined
   /** True for a stored draft whose secrets were left out. */
   readonly lacksSecrets?: boolean | undefined
 }
@@ -85,6 +89,8 @@ export interface Attempt {
   readonly values: Values
   /** It has got a 409. */
   readonly isRefused?: boolean | undefined
+  /** When the browser has posted it as a form, ms since 1970. No page sends it again by itself. */
+  readonly postedAt?: number | undefined
 }
 
 /** The fields that do not simply follow the backend. A draft without any is over. */
@@ -172,6 +178,22 @@ export function combined(stored: Draft, early: Draft): Draft {
     typed: { ...stored.typed, ...early.typed },
     sent: [...(stored.sent ?? []), ...(early.sent ?? [])],
     earlier: { ...stored.earlier, ...pick(stored.values, twice) },
+  }
+}
+
+/**
+ * The draft as her form has shown it, which is `seen`, before she changes those fields to the values of `to`. So a save
+ * asks about a colleague's value that she has not seen, and the banner about an earlier one of her own.
+ */
+export function asSeen(draft: Draft, seen: Values, to: Values): Draft {
+  const [fields, touched] = [differences(only(draft.values, Object.keys(seen)), seen), touchedIn(draft)]
+  const twice = fields.filter((field) => touched.includes(field) && !isAlike(draft.values[field], to[field]))
+  if (fields.length === 0) return draft
+  return {
+    ...draft,
+    base: { ...draft.base, ...without(only(seen, fields), touched) },
+    values: { ...draft.values, ...only(seen, fields) },
+    earlier: { ...pick(draft.values, twice), ...draft.earlier },
   }
 }
 

@@ -32,7 +32,8 @@ export class Drafts {
       if (this.#prefix && (key === null || key.startsWith(this.#prefix))) this.changed.tell(true)
     }
     const warn = (event: Event): void => {
-      if (this.keys().some((key) => !this.isStored(key))) event.preventDefault()
+      const isPosted = (key: string): unknown => this.get(key)?.sent?.some(({ postedAt }) => postedAt)
+      if (this.keys().some((key) => !this.isStored(key) && !isPosted(key))) event.preventDefault()
     }
     events?.addEventListener('storage', hear, { signal })
     events?.addEventListener('beforeunload', warn, { signal })

@@ -15,7 +15,8 @@ export interface Line {
   readonly buttons: readonly (readonly [label: string, action: Action])[]
 }
 
-export function lineOf(state: RecordState, words: BannerWords): Line {
+/** `lacksCancel`: the app has no button that discards. */
+export function lineOf(state: RecordState, words: BannerWords, lacksCancel = false): Line {
   const { editor, asker, draft, notice } = state
   const nameOf = ({ name }: Colleague): string => name ?? words.someone
   const trouble = troubleOf(state, words)
@@ -23,6 +24,7 @@ export function lineOf(state: RecordState, words: BannerWords): Line {
     const isAtRisk =
       !state.isStored && (!state.isConnected || state.hasLock || draft === 'waiting' || draft === 'login')
     const isUrgent = draft === 'conflict' || draft === 'refused' || draft === 'unconfirmed'
+    const isOnlyWay = lacksCancel && !asker && draft !== 'saving'
     return {
       tone: isUrgent ? 'urgent' : (trouble || isAtRisk) && tone !== 'urgent' ? 'warning' : tone,
       text: [...texts, trouble, isAtRisk && words.notStored].filter(Boolean).join(' '),
@@ -31,7 +33,7 @@ export function lineOf(state: RecordState, words: BannerWords): Line {
       buttons: [
         ...buttons,
         ...(state.unconfirmed ? ([[words.send, 'send']] as const) : []),
-        ...(draft && (state.status === 'deleted' || state.unconfirmed || editor?.isSelf === false)
+        ...(draft && (isOnlyWay || state.status === 'deleted' || state.unconfirmed || editor?.isSelf === false)
           ? ([[words.discard, 'discard']] as const)
           : []),
       ],

@@ -10,7 +10,11 @@ export function listedOf(draft: Draft, kind: string): Listed | undefined {
   const { id, base, values, page, fault, dueAt = 0, isDeleted } = draft
   const state = stateOf(draft)
   if (state === 'unsaved' && !isDeleted) return undefined
-  const name = [values['name'], values['title']].find((one): one is string => typeof one === 'string')?.slice(0, 100)
+  const named = Object.keys(values).filter((field) => /\[(name|title)\]$/.test(field))
+  const name = ['name', 'title', ...named]
+    .map((field) => values[field])
+    .find((one): one is string => typeof one === 'string')
+    ?.slice(0, 100)
   const row = { kind, id: id === newId ? undefined : `${id}`, name, page }
   if (isDeleted) {
     const changes = differences(base, values).map((field) => [nameInWords(field), inWords(values[field])] as const)

@@ -45,7 +45,7 @@ function hasNotPassed({ version: before, over }: Attempt, { values, version }: L
 }
 
 /** True if `now` has each change from `over` to `sent`, and none is a number that another writer could have reached. */
-function isKept(over: unknown, sent: unknown, now: unknown, path: Path, kinds: Kinds): boolean {
+export function isKept(over: unknown, sent: unknown, now: unknown, path: Path, kinds: Kinds): boolean {
   if (isAlike(over, sent)) return true
   if (isAlike(over, now)) return false
   if (isGroup(over) && isGroup(sent) && isGroup(now))

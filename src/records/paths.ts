@@ -10,6 +10,8 @@ const listKey = /^(.+?[-.[])#(\]?[-.[])\*(\]?)$/
 
 export const isIndex = (key: string | undefined): boolean => /^\d+$/.test(key ?? '')
 
+export const isListKey = (key: string | undefined): boolean => listKey.test(key ?? '')
+
 /** The same for each row of a list, as `contacts.*.phone`. */
 export const shapeOf = (path: Path): string => path.map((key) => (isIndex(key) ? '*' : key)).join('.')
 

@@ -7,10 +7,11 @@ import type { Timer } from '../shared/instant.js'
 import type { Backend, Loaded } from './backend.js'
 import type { Company } from './company.js'
 import { conflictsOf } from './conflicts.js'
-import { type Draft, joinKinds, mapParts, pressed, refreshed, stateOf, touchedIn } from './draft.js'
+import { asSeen, type Draft, joinKinds, mapParts, pressed, refreshed, stateOf, touchedIn } from './draft.js'
 import type { Drafts } from './drafts.js'
 import { RecordError } from './errors.js'
 import { asError, isPassing, retryAfterOf } from './failure.js'
+import type { Adapter } from './form/adapter.js'
 import type { Change } from './form/judge.js'
 import { ShownForm } from './form/shown-form.js'
 import { outputOfNew } from './form/submits.js'
@@ -63,6 +64,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
   readonly #blank: Values
   /** The path of the page that shows the record. That of a record which this form has made comes with her next change. */
   #page: string | undefined
+  readonly #adapter: Adapter | undefined
   #id: RecordId
   /** The key of its draft. That of a new record changes, and `#keyed` aborts then. */
   #key!: string
@@ -86,20 +88,23 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
   /** How the last draft has ended, until her next change. */
   #ending: 'saved' | 'discarded' | 'goneOut' | undefined
 
-  constructor(id: RecordId, form: object, parts: Parts) {
+  /** `adapter` replaces the one that fits `form`. */
+  constructor(id: RecordId, form: object, parts: Parts, adapter?: Adapter) {
     // The last step of this constructor sets the first state.
     super({} as RecordState)
     const { backend, drafts, sender, company, surroundings } = parts
     const { signal } = this.#end
     this.#id = id
     this.#parts = parts
-    this.#page = pathOfPage()
+    this.#adapter = adapter
+    this.#page = adapter?.page ?? pathOfPage()
     const before = uses.get(form)
     before?.record.close()
     this.#form = new ShownForm(
       form,
       { changed: () => this.#take(), discard: this.discard, outdated: this.#load, filled: this.#prefill },
       signal,
+      adapter,
     )
     this.#blank = before?.blank ?? this.#form.read()
     uses.set(form, { record: this, blank: this.#blank })
@@ -179,6 +184,12 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     if ((this.#ending as string) === 'discarded') return 'discarded'
     if (sent.status === 'rejected') throw sent.reason
     return sent.value
+  }
+
+  /** Takes all that the form shows into the draft, as a press of Save does, and gives it. */
+  takeValues(): Values {
+    this.#take(true)
+    return this.#form.shown ?? {}
   }
 
   #refuseIfClosed(): void {
@@ -287,7 +298,9 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
   /** The stored draft, with the newest values in the fields that she has not touched. */
   #draft(): Draft | undefined {
     const { drafts } = this.#parts
-    const draft = drafts.areClosed ? undefined : drafts.get(this.#key)
+    // The record may have that draft already, since a form's page goes as soon as it has posted.
+    const isEarly = this.#adapter?.takeEarly && this.#status === 'loading'
+    const draft = drafts.areClosed || isEarly ? undefined : drafts.get(this.#key)
     if (draft) this.#saved ??= { values: draft.base, version: null }
     const saved = this.#saved?.values
     return draft && saved && refreshed(this.#status === 'ready' ? withSecretsOf(saved, draft) : draft, saved)
@@ -314,11 +327,10 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     if (before?.message !== (this.#formError ?? this.#unparsed)?.message) this.#show()
   }
 
-  #change({ from, to }: Change): void {
-    const saved = this.#saved?.values
-    if (!saved || this.#parts.drafts.areClosed) return
-    const draft = this.#draft() ?? this.#newDraft(saved)
-    const fields = differences(from, to)
+  #change({ from, to, seen = {} }: Change): void {
+    const [saved, fields] = [this.#saved?.values, differences(from, to)]
+    if (!saved || this.#parts.drafts.areClosed || fields.length === 0) return
+    const draft = asSeen(this.#draft() ?? this.#newDraft(saved), only(seen, fields), to)
     // Her other tab may have changed such a field just now.
     const isShown = isAlike(only(draft.values, fields), only(from, fields))
     const values = isShown ? { ...draft.values, ...only(to, fields) } : applied(draft.values, from, to)
@@ -424,7 +436,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
       if (isPassing(error)) this.#retry = clock.after(pause, this.#load)
       if (this.#status === 'loading') this.#status = 'failed'
       if (this.#status === 'failed') this.#loadError = asError(error)
-      this.#show()
+      this.#followDraft(false)
     })
   }
 
@@ -442,7 +454,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     this.#status = record ? 'ready' : 'deleted'
     this.#saved = record ?? this.#saved
     if (record) void this.#parts.sender.follow(this.#key, record)
-    this.#show()
+    this.#followDraft(false)
   }
 
   #show(): void {
@@ -450,6 +462,11 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     const valuesOf = (one: Draft | undefined): Values =>
       one?.values ?? { ...this.#saved?.values, ...this.#typing?.of(this.#turn.holder) }
     let draft = this.#draft()
+    const early = this.#saved && this.#form.takeEarly(this.#saved.values)
+    if (early) {
+      this.#change(early)
+      draft = this.#draft()
+    }
     if (!this.#parts.drafts.areClosed && this.#form.isBehind(valuesOf(draft))) {
       this.#take()
       draft = this.#draft()

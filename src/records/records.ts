@@ -17,7 +17,7 @@ import { hushIn } from './hush.js'
 import { checkId, newId } from './ids.js'
 import { observeList } from './list.js'
 import { NewDrafts } from './new-drafts.js'
-import { FormRecord } from './record.js'
+import { FormRecord, type Parts } from './record.js'
 import { Sender } from './sender.js'
 import { ofBrowser, type Surroundings } from './surroundings.js'
 import type { RecordId, RecordList, Records, RecordsOptions, RecordVersion } from './types.js'
@@ -54,8 +54,12 @@ export function recordsOf<
     if (typeof given[name] !== type && (name === 'load' || name === 'save' || given[name] !== undefined))
       throw new TypeError(`options.${name}: expected a ${type}, got ${typeOf(given[name])}`)
   const coming = room as AnyRoom | PromiseLike<AnyRoom>
-  const place = Promise.all([draftPlaceOf(coming), replayJournal()]).then(([found]) => found)
-  return createRecords(coming, place, kind, options as never, ofBrowser()) as Records<V, I>
+  return createRecords(coming, placeOf(coming), kind, options as never, ofBrowser()) as Records<V, I>
+}
+
+/** Resolves when the person is known, and her drafts are there. */
+export async function placeOf(room: AnyRoom | PromiseLike<AnyRoom>): Promise<DraftPlace> {
+  return (await Promise.all([draftPlaceOf(room), replayJournal()]))[0]
 }
 
 /** `recordsOf` with checked arguments. */
@@ -70,14 +74,50 @@ export function createRecords(
   const { signal } = end
   const backend = new Backend(options, surroundings.clock)
   const drafts = new Drafts(kind, surroundings, signal)
+  const parts = joinParts(room, place, kind, options, { backend, drafts, surroundings, signal })
+  const { company } = parts
+  let list: Observable<RecordList> | undefined
+
+  /** The room does not give a page its own news. */
+  function tell(news: News): void {
+    company.tellChanged(news)
+    company.heard.tell(news, '')
+  }
+
+  return {
+    open(id, form: object) {
+      if (signal.aborted) throw new TypeError('records: expected open ones, but close() was called')
+      if (id === newId && !options.create)
+        throw new TypeError(`options.create: expected a function, since the id '${newId}' stands for a new record`)
+      const record = new FormRecord(checkId(id), form, parts)
+      drafts.place?.login?.resume()
+      return record
+    },
+    changed: (id) => tell({ key: `${checkId(id)}`, version: null }),
+    deleted(id) {
+      const key = `${checkId(id)}`
+      if (!drafts.areClosed) drafts.set(key, undefined)
+      tell({ key, version: null, isDeleted: true })
+    },
+    observe: () => (list ??= observeList(company, drafts, signal)),
+    close: () => end.abort(),
+  }
+}
+
+/** Makes the other parts that all records of a kind share, and lets them follow the room and the login. */
+export function joinParts(
+  room: AnyRoom | PromiseLike<AnyRoom>,
+  place: Promise<DraftPlace>,
+  kind: string,
+  options: Pick<RecordsOptions<Values>, 'takeOver' | 'live'>,
+  { backend, drafts, surroundings, signal }: Pick<Parts, 'backend' | 'drafts' | 'surroundings' | 'signal'>,
+): Parts {
   const newDrafts = new NewDrafts(drafts, surroundings)
   const sender = new Sender(kind, { backend, drafts, newDrafts, surroundings, signal })
   const company = new Company(kind, surroundings.clock, signal)
   const deletions = new Deletions(backend, drafts, surroundings, signal)
   const { takeOver: mayTakeOver = true, live: sharesTyping = false } = options
   const hush = hushIn(surroundings, signal)
-  const parts = { backend, drafts, newDrafts, sender, company, surroundings, mayTakeOver, sharesTyping, signal, hush }
-  let list: Observable<RecordList> | undefined
 
   function settleIn(found: DraftPlace): void {
     if (signal.aborted) return
@@ -85,12 +125,6 @@ export function createRecords(
     found.state.subscribe(sender.sendDue, { signal })
     found.state.subscribe(deletions.look, { signal })
     found.login?.followRoom(enter, signal)
-  }
-
-  /** The room does not give a page its own news. */
-  function tell(news: News): void {
-    company.tellChanged(news)
-    company.heard.tell(news, '')
   }
 
   function enter(found: AnyRoom): void {
@@ -113,22 +147,5 @@ export function createRecords(
         error instanceof ComityError || !surroundings.events || Object(error).name === 'AbortError' || report(error),
     )
 
-  return {
-    open(id, form: object) {
-      if (signal.aborted) throw new TypeError('records: expected open ones, but close() was called')
-      if (id === newId && !options.create)
-        throw new TypeError(`options.create: expected a function, since the id '${newId}' stands for a new record`)
-      const record = new FormRecord(checkId(id), form, parts)
-      drafts.place?.login?.resume()
-      return record
-    },
-    changed: (id) => tell({ key: `${checkId(id)}`, version: null }),
-    deleted(id) {
-      const key = `${checkId(id)}`
-      if (!drafts.areClosed) drafts.set(key, undefined)
-      tell({ key, version: null, isDeleted: true })
-    },
-    observe: () => (list ??= observeList(company, drafts, signal)),
-    close: () => end.abort(),
-  }
+  return { backend, drafts, newDrafts, sender, company, surroundings, mayTakeOver, sharesTyping, signal, hush }
 }

@@ -87,7 +87,7 @@ export class Rounds {
     const isRepeated = now.sent?.some(isIt)
     const takeBack = (): unknown => isRepeated || drafts.update(key, (one) => withoutAttempt(one, isIt))
     drafts.set(key, isRepeated ? now : { ...now, sent: [...(now.sent ?? []), attempt] })
-    let answer = record
+    let answer: Loaded | undefined = record
     try {
       // With an earlier request under way, even a save of equal values matters: it uses up that version.
       const changed = differences(over, values)
@@ -108,9 +108,11 @@ export class Rounds {
       if (status < 500) takeBack()
       throw error
     }
+    if (!answer) return
+    const saved = answer.values
     this.saved.tell(key, answer.version)
     drafts.update(key, (one) =>
-      one.sent?.some(isIt) ? landed(withSecretsOf(record.values, one), attempt, fields, answer.values) : one,
+      one.sent?.some(isIt) ? landed(withSecretsOf(record.values, one), attempt, fields, saved) : one,
     )
   }
 

@@ -38,7 +38,7 @@ export function storedOf(draft: Draft): Draft {
     return part
   })
   const { fault } = draft
-  if (!lacksSecrets && !fault?.mayHaveSecret) return draft
+  if (!lacksSecrets && !fault?.mayHaveSecret && !draft.needsPage) return draft
   const plain = fault?.mayHaveSecret && { fault: { state: fault.state, message: 'The server has refused the save.' } }
   return {
     ...open,
@@ -48,8 +48,10 @@ export function storedOf(draft: Draft): Draft {
   }
 }
 
-export function savesSecret({ base, due, secrets }: Draft): boolean {
+/** True if no other page can send what is due. */
+export function savesSecret({ base, due, secrets, needsPage }: Draft): boolean {
   if (!due) return false
+  if (needsPage) return true
   const old = only(base, Object.keys(due))
   return !isAlike(filled(withoutSecrets(due, secrets), old, withoutSecrets(old, secrets)), due)
 }

@@ -4,6 +4,8 @@ import { folded, type Path, unfolded } from '../paths.js'
 import type { FormAdapter, HookForm } from '../types.js'
 import { copyOf, type Values } from '../values.js'
 import { hookForm } from './hook-form.js'
+import type { Change } from './judge.js'
+import type { Control } from './page.js'
 import { PlainForm } from './plain-form.js'
 
 /**
@@ -44,6 +46,17 @@ export interface Adapter {
   /** The values without the rows that have left the form for an unknown reason. It tells of each row once. */
   takeWithoutMissing?(): Values | undefined
   setReadOnly?(isReadOnly: boolean): void
+  /** False for a control that is no part of the record. */
+  takes?(control: Control): boolean
+  /**
+   * For a form that has come with values, and keeps those until the record has loaded: what she has changed until then.
+   * It is called once, before the first `set`.
+   */
+  takeEarly?(saved: Values): Change
+  /** What she saw before this change, in those fields whose widget may not have shown what it was given. */
+  seenBefore?(change: Change): Values
+  /** The path of the page that leads to this form. Default: the present one. */
+  readonly page?: string | undefined
 }
 
 /** A control can hide a member of its form, such as `tagName`. */

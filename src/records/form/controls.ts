@@ -8,6 +8,7 @@ import { RecordError } from '../errors.js'
 import { type Path, pathIn, shapeOf, valueAt } from '../paths.js'
 import { isAnswer, isEcho, isYes, shownIn } from '../spelling.js'
 import { isGroup, mapFields, type Values } from '../values.js'
+import type { Adapter } from './adapter.js'
 import { type Control, watchControls } from './page.js'
 
 interface Named {
@@ -17,6 +18,7 @@ interface Named {
 
 export class Controls {
   readonly #root: ParentNode | undefined
+  readonly #takes: Adapter['takes']
   readonly #look: () => void
   readonly #secretNames = new Set<string>()
   /** By path. Undefined after the page has changed. */
@@ -33,12 +35,13 @@ export class Controls {
   readonly #invalid = new Map<Control, () => void>()
 
   /** `root` is the form. A form library does not tell its element, so the names of the whole page count then. */
-  constructor(root: ParentNode | undefined, changed: () => void, signal: AbortSignal) {
+  constructor(root: ParentNode | undefined, changed: () => void, signal: AbortSignal, takes?: Adapter['takes']) {
     const hear = (): void => {
       this.#named = undefined
       changed()
     }
     this.#root = root
+    this.#takes = takes
     this.#look = root ? watchControls(root, hear, signal) : () => {}
     signal.addEventListener('abort', () => {
       for (const end of [...this.#marked.values(), ...this.#invalid.values()]) end()
@@ -178,7 +181,7 @@ export class Controls {
     const root = this.#root && plain(this.#root)
     const found = [...((root as HTMLFormElement)?.elements ?? root?.querySelectorAll('input,select,textarea') ?? [])]
     const controls = (found as Control[]).filter(
-      ({ type }) => type && !/^(button|submit|reset|image|fieldset)$/.test(type),
+      (one) => one.type && !/^(button|submit|reset|image|fieldset)$/.test(one.type) && this.#takes?.(one) !== false,
     )
     const names = new Set(controls.map(({ name }) => name))
     const kinds = { prose: new Set<string>(), secrets: new Set<string>(), choices: new Set<string>() }

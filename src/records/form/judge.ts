@@ -11,6 +11,8 @@ const knownMax = 8
 export interface Change {
   readonly from: Values
   readonly to: Values
+  /** What she had before her eyes, in the fields where that may not be the record's newest value. */
+  readonly seen?: Values | undefined
 }
 
 export class Judge {

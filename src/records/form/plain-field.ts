@@ -57,5 +57,5 @@ function visible(controls: readonly Control[]): readonly Control[] {
   return shown.length > 0 ? shown : controls
 }
 
-const offOf = (controls: readonly Control[]): string | undefined =>
+export const offOf = (controls: readonly Control[]): string | undefined =>
   controls.find(({ type }) => type === 'hidden')?.value

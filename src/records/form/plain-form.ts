@@ -1,12 +1,12 @@
 /** The values of a `<form>`, by the names of its controls. A name such as `address.street` is a path. */
 import { plain } from '../../forms/dom.js'
-import { isWriting } from '../../forms/values.js'
-import { isIndex, pathIn, place, valueAt } from '../paths.js'
+import { hasOption, isWriting } from '../../forms/values.js'
+import { isIndex, place, valueAt } from '../paths.js'
 import { encode, isGroup, mapFields, type Values } from '../values.js'
 import type { Adapter, Listener } from './adapter.js'
-import { isPrivate } from './controls.js'
-import { type Control, isControl, listen, watchControls } from './page.js'
-import { isPicked, show, stateOf, valueIn } from './plain-field.js'
+import { type Control, listen, watchControls } from './page.js'
+import { entriesOf, type Naming } from './plain-entries.js'
+import { show, stateOf, valueIn } from './plain-field.js'
 import type { Entry, Slot } from './plain-list.js'
 import { Removals, type Tie } from './plain-removals.js'
 import { type Field, Rows, withSameRows } from './plain-rows.js'
@@ -20,10 +20,13 @@ interface Written {
   readonly value: string | undefined
   /** The last value that tells the field's type. */
   readonly sample: unknown
+  /** True for a select that has had no option for a part of that value. */
+  readonly lacksOption: boolean
 }
 
 export class PlainForm implements Adapter {
   readonly #form: HTMLFormElement
+  readonly #naming: Naming | undefined
   readonly #rows = new Rows()
   readonly #removals = new Removals(this.#rows)
   readonly #written = new WeakMap<Control, Written>()
@@ -41,8 +44,9 @@ export class PlainForm implements Adapter {
   #listener: Listener | undefined
   #isReadOnly = false
 
-  constructor(form: HTMLFormElement, signal: AbortSignal) {
+  constructor(form: HTMLFormElement, signal: AbortSignal, naming?: Naming) {
     this.#form = form
+    this.#naming = naming
     this.#look = watchControls(form, (records) => this.#follow(records), signal)
     // A control outside the form can belong to it by its attribute `form`.
     let last: Event | undefined
@@ -56,6 +60,12 @@ export class PlainForm implements Adapter {
       listen(target, 'click', (event) => this.#removals.click(event.composedPath()[0] as Element), signal)
     }
     signal.addEventListener('abort', () => this.setReadOnly(false))
+  }
+
+  /** The rows that the page has drawn, in its order. */
+  get slots(): readonly Slot[] {
+    this.#look()
+    return this.#rows.slots
   }
 
   subscribe(listener: Listener): () => void {
@@ -119,26 +129,8 @@ export class PlainForm implements Adapter {
     return [...plain(this.#form).elements] as Control[]
   }
 
-  /** Passwords, files and ignored controls are no part of the record. Texts of one name are a list, as in `FormData`. */
   #entries(): Entry[] {
-    const byName = new Map<string, Control[]>()
-    for (const control of this.#all()) {
-      const { name, type } = control
-      if (!name || !isControl(control) || /^(file|button|submit|reset|image)$/.test(type)) continue
-      if (!isPrivate(control, this.#secrets)) byName.set(name, [...(byName.get(name) ?? []), control])
-    }
-    return [...byName].flatMap(([name, controls]) => {
-      const path = pathIn(this.#values, name, (other) => byName.has(other))
-      const isList = name.includes('[]') || Array.isArray(valueAt(this.#values, path))
-      const texts = controls.filter(({ type }) => type !== 'hidden')
-      if (!isList || controls.some(isPicked) || isIndex(path.at(-1))) return { controls, path }
-      // In `lines[][price]` the number of a row is the place of its control.
-      const at = name.includes('[][') ? pathIn({}, name.split('[][')[0] as string).length : path.length
-      return (texts.length > 0 ? texts : controls).map((control, number) => ({
-        controls: [control],
-        path: [...path.slice(0, at), `${number}`, ...path.slice(at)],
-      }))
-    })
+    return entriesOf(this.#all(), this.#values, this.#secrets, this.#naming)
   }
 
   #unfilled(): Values {
@@ -190,8 +182,7 @@ export class PlainForm implements Adapter {
       const isOwn = value === undefined && slot !== undefined && !slot.row && !isVacated
       const isToken =
         value === undefined &&
-        first.type === 'hidden' &&
-        controls.length === 1 &&
+        (this.#naming ? !slot : first.type === 'hidden' && controls.length === 1) &&
         !this.#filled.has(first.name) &&
         `${path}` !== 'id'
       const isShown = written && !isVacated && !isMoved && written.value === encode(value)
@@ -236,14 +227,17 @@ export class PlainForm implements Adapter {
         isSample && [unboxed(value) ?? []].flat().length > 0
           ? unboxed(value)
           : (old ?? (Array.isArray(value) ? [] : undefined))
-      this.#written.set(control, { state: stateOf(control), value: encode(value), sample })
+      const lacks = (one: unknown): boolean => one !== '' && !hasOption(control, `${one}`)
+      const lacksOption = control.localName === 'select' && [unboxed(value) ?? []].flat().some(lacks)
+      this.#written.set(control, { state: stateOf(control), value: encode(value), sample, lacksOption })
     }
   }
 
-  /** A select with other options has to show its value anew. */
+  /** A select with other options has to show its value anew. In a form that posts, a script chooses by a new option. */
   #forget(select: Control): void {
     const written = this.#written.get(select)
-    if (written) this.#written.set(select, { ...written, state: stateOf(select), value: '' })
+    if (written && (!this.#naming || written.lacksOption))
+      this.#written.set(select, { ...written, state: stateOf(select), value: '' })
   }
 
   #lock(): void {

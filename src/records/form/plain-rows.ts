@@ -3,7 +3,7 @@
  * the row's names, so no value follows its number into another row.
  */
 import { plain } from '../../forms/dom.js'
-import { isIndex, isRows, type Path, place, valueAt } from '../paths.js'
+import { isIndex, isListKey, isRows, type Path, place, valueAt } from '../paths.js'
 import { idOf, pairRows } from '../rows.js'
 import { isGroup, type Values } from '../values.js'
 import type { Control } from './page.js'
@@ -68,7 +68,8 @@ export class Rows {
       const [path, number] = [entry.path.slice(0, at), `${entry.path[at]}`]
       const value = at > 0 ? valueAt(owner, path) : false
       // A number can also be a key, as in `prices[17]`.
-      if (!isRows(value) && !((value ?? null) === null && starts.has(`${[...path, 0]}`))) {
+      const isNew = (value ?? null) === null && (starts.has(`${[...path, 0]}`) || isListKey(path.at(-1)))
+      if (!isRows(value) && !isNew) {
         fields.push({ ...entry, owner, slots })
         continue
       }

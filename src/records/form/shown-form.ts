@@ -58,10 +58,10 @@ export class ShownForm {
   /** She has left the control of her last input since the last check. */
   #hasLeft = false
   #isMarked = false
+  #hasTakenEarly = false
 
   /** Throws `TypeError` for anything but a form. */
-  constructor(form: unknown, listeners: Listeners, signal: AbortSignal) {
-    const adapter = adapterOf(form, signal)
+  constructor(form: unknown, listeners: Listeners, signal: AbortSignal, adapter = adapterOf(form, signal)) {
     const page = isElement(form) ? form.ownerDocument : globalThis.document
     // No form tells that a text which the browser cannot parse has become an empty one.
     const look = (): void => {
@@ -73,7 +73,7 @@ export class ShownForm {
     this.#signal = signal
     this.#page = page
     this.#isPlain = isElement(form)
-    this.#controls = new Controls(isElement(form) ? form : page, () => this.#followPage(), signal)
+    this.#controls = new Controls(isElement(form) ? form : page, () => this.#followPage(), signal, adapter.takes)
     this.#person = new Person(page, look, signal)
     this.#caret = new Caret(page, this.#controls, signal)
     this.#reader = new Reader(this.#controls)
@@ -146,7 +146,14 @@ export class ShownForm {
     if (change) this.#restores.count = 0
     this.#shown = change?.to ?? shown
     if (isOff && this.#mayRestore()) this.#draw(this.#shown)
-    return change
+    return change && { ...change, seen: this.#adapter.seenBefore?.(change) }
+  }
+
+  /** What she has changed in a form that has come with values, before its first `show`. */
+  takeEarly(saved: Values): Change | undefined {
+    if (this.#hasTakenEarly) return undefined
+    this.#hasTakenEarly = true
+    return this.#adapter.takeEarly?.(saved)
   }
 
   /** The backend has answered. Gives the change that takes back one which has turned out to be the app's. */

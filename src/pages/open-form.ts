@@ -1,0 +1,77 @@
+/** Makes one form of the page the form of its record, with the lock, the banner and the merge at Save. */
+import { element } from '../app/bar/dom.js'
+import { plain } from '../forms/dom.js'
+import { drawIn } from '../records/banner.js'
+import { listen } from '../records/form/page.js'
+import { FormRecord } from '../records/record.js'
+import type { RecordActions } from '../records/types.js'
+import { checkWords } from '../records/words.js'
+import { addressOf, targetOf } from './address.js'
+import type { Shown } from './backend.js'
+import { wordsOf } from './labels.js'
+import { type PageParts, Press } from './press.js'
+import { RenderedForm } from './rendered-form.js'
+
+export interface OpenForm {
+  readonly id: string
+  readonly target: string
+  /** Puts the banner back, if the app has drawn the form's content anew. */
+  keepBanner(): void
+  close(): void
+}
+
+/** `isFirst`: the form has come with the page. */
+export function openForm(id: string, form: HTMLFormElement, isFirst: boolean, parts: PageParts): OpenForm {
+  const { backend, posts } = parts
+  const end = new AbortController()
+  const { signal } = end
+  const target = targetOf(form, id).address
+  const arrival = { isFirst, isAnswer: posts.noteOpened(id, target, isFirst) }
+  const page = addressOf(location.href) === target ? id : undefined
+  const rendered = new RenderedForm(form, backend.namesOf(id), arrival, page, signal)
+  const shown: Shown = { target, loaded: (one) => rendered.offer(one), post: (one, values) => press.post(one, values) }
+  backend.shown.set(id, shown)
+  const record = new FormRecord(id, form, parts, rendered)
+
+  const host = element('div')
+  const draw = drawIn(host, true)
+  const words = checkWords(wordsOf(form))
+  const press: Press = new Press(id, rendered, record, parts, show, signal)
+  const { save, send, ask, withdraw, takeOver, handOver, decline, answer } = record
+  const discard = (): void => {
+    press.drop()
+    record.discard()
+  }
+  const actions: RecordActions = { save, send, ask, withdraw, takeOver, handOver, decline, answer, discard }
+
+  function show(): void {
+    const state = record.current
+    // The form works as ever while its record loads.
+    rendered.lock(Boolean(state.editor) || state.status === 'loggedOut' || state.status === 'otherAccount')
+    draw(press.isBusy ? { ...state, draft: 'saving' } : state, actions, words)
+  }
+
+  function keepBanner(): void {
+    if (host.parentNode === form) return
+    // Turbo's copy of a page has the banner's element, without its content.
+    plain(form).querySelector('[data-comity-banner]')?.remove()
+    plain(form).prepend(host)
+  }
+
+  host.setAttribute('data-comity-banner', '')
+  keepBanner()
+  record.subscribe(show, { signal })
+  // Such a copy would stay read-only.
+  listen(document, 'turbo:before-cache htmx:beforeHistorySave', () => rendered.lock(false), signal)
+  return {
+    id,
+    target,
+    keepBanner,
+    close(): void {
+      record.close()
+      end.abort()
+      host.remove()
+      if (backend.shown.get(id) === shown) backend.shown.delete(id)
+    },
+  }
+}

@@ -1,0 +1,143 @@
+/** A form that a server has rendered. It is a plain form that has come with values, widgets and buttons for its rows. */
+import type { Adapter, Listener } from '../records/form/adapter.js'
+import type { Change } from '../records/form/judge.js'
+import { type Control, listen } from '../records/form/page.js'
+import type { Naming } from '../records/form/plain-entries.js'
+import { PlainForm } from '../records/form/plain-form.js'
+import { differences, isAlike, only, type Values } from '../records/values.js'
+import { followChoosers } from './choosers.js'
+import { type Arrival, Early } from './early.js'
+import { isOfChooser, isStamp, type Names, shapeOf } from './names.js'
+import { controlsOf, type Reading, readForm } from './read.js'
+import { DrawnRows } from './rows.js'
+
+export class RenderedForm implements Adapter {
+  readonly page: string | undefined
+  readonly element: HTMLFormElement
+  readonly #naming: Naming
+  readonly #plain: PlainForm
+  readonly #rows: DrawnRows
+  readonly #early: Early
+  /** The hidden controls that the page's scripts have filled, as with a time zone. They post as they are. */
+  readonly #own = new Set<string>()
+  readonly #stamps: Map<Control, string>
+  /** The last value of each field that the form has had by itself. */
+  #seen: Values
+  #isFilled = false
+  #isLocked = false
+
+  /** `page`: the path that leads to this form, if the page's own does not. */
+  constructor(element: HTMLFormElement, names: Names, arrival: Arrival, page: string | undefined, signal: AbortSignal) {
+    this.element = element
+    this.page = page
+    this.#naming = { takes: (one) => names.takes(one) && !this.#own.has(one.name), pathOf: names.pathOf.bind(names) }
+    this.#early = new Early(element, (form) => readForm(form, names).values, arrival, signal)
+    followChoosers(element, signal)
+    this.#plain = new PlainForm(element, signal, this.#naming)
+    this.#rows = new DrawnRows(element, this.#plain)
+    this.#seen = this.read().values
+    this.#stamps = new Map(controlsOf(element).flatMap((one) => (isStamp(one) ? [[one, one.value]] : [])))
+    // Such a link is a widget's button, which no attribute disables.
+    const refuse = (event: Event): void => {
+      const isButton = (event.target as Element).closest('a[href="#"], a[href^="javascript:"], a[role=button]')
+      if (!this.#isLocked || !isButton || (event.target as Element).closest('[data-comity-ignore]')) return
+      event.preventDefault()
+      event.stopPropagation()
+    }
+    listen(element, 'click', refuse, signal)
+  }
+
+  readonly takes = (control: Control): boolean => this.#naming.takes(control)
+  readonly hasStrays = (): boolean => this.#plain.hasStrays()
+  readonly get = (): Values => this.#plain.get()
+  readonly setBase = (base: Values): void => this.#plain.setBase(base)
+  readonly subscribe = (listener: Listener): (() => void) => this.#plain.subscribe(listener)
+  readonly takeWithoutMissing = (): Values | undefined => this.#plain.takeWithoutMissing()
+
+  /** The hidden controls that still have what the server gave them. */
+  get stamps(): string[] {
+    return [...this.#stamps].flatMap(([{ name, value }, first]) => (value === first ? name : []))
+  }
+
+  get hasGaps(): boolean {
+    return this.#rows.hasHidden
+  }
+
+  /** What the controls have now. */
+  read(countsFiles = false): Reading {
+    return readForm(this.element, this.#naming, countsFiles)
+  }
+
+  set(values: Values, base: Values): void {
+    const lacking = this.#isFilled ? this.#rows.lackingOf(this.get()) : {}
+    this.#isFilled = true
+    this.#plain.set(values, base)
+    this.unlocked(() => this.#rows.draw(values, lacking))
+  }
+
+  takeEarly(saved: Values): Change {
+    for (const { name, type, value } of controlsOf(this.element))
+      if (type === 'hidden' && value && saved[name] === '' && this.#seen[name] === value) this.#own.add(name)
+    const now = this.read().values
+    this.#seen = now
+    return this.#early.changeOf(now, saved)
+  }
+
+  /** An editor that covers its control, as TinyMCE and Trix do, goes on from its own text. */
+  seenBefore({ from, to }: Change): Values {
+    const isCovered = (field: string): boolean =>
+      this.isEditor(field) || (this.#onlyOf(field)?.type === 'hidden' && !isAlike(this.#seen[field], to[field]))
+    const fields = differences(from, to)
+    const seen = only(this.#seen, fields.filter(isCovered))
+    this.#seen = { ...this.#seen, ...only(to, fields) }
+    return seen
+  }
+
+  /** True if that field is a textarea which an editor covers. The editor may fill it only when the form is submitted. */
+  isEditor(field: string): boolean {
+    const control = this.#onlyOf(field)
+    const isHidden = control?.localName === 'textarea' && getComputedStyle(control)
+    return isHidden && (isHidden.display === 'none' || isHidden.visibility === 'hidden')
+  }
+
+  /** True if that editor has put back the text that it has had all along. */
+  hasKept(field: string, value: unknown): boolean {
+    return isAlike(this.#seen[field], value)
+  }
+
+  /** Gives the selects the options that a colleague has chosen since, as from an autocomplete. */
+  offer({ form }: Reading): void {
+    const selectsOf = (one: HTMLFormElement): HTMLSelectElement[] =>
+      (controlsOf(one) as Element[] as HTMLSelectElement[]).filter((select) => select.options && !isOfChooser(select))
+    const own = selectsOf(this.element)
+    for (const { name, selectedOptions } of selectsOf(form))
+      for (const select of own.filter((one) => shapeOf(one.name) === shapeOf(name))) {
+        const offered = new Set([...select.options].map(({ value }) => value))
+        const { selectedIndex } = select
+        for (const { text, value } of selectedOptions) if (!offered.has(value)) select.add(new Option(text, value))
+        // A select without a choice takes its first option.
+        if (selectedIndex < 0) select.selectedIndex = -1
+      }
+  }
+
+  lock(isLocked: boolean): void {
+    this.#isLocked = isLocked
+    this.#plain.setReadOnly(isLocked)
+  }
+
+  /** A disabled control takes no press, and is not posted. */
+  unlocked(run: () => void): void {
+    const isLocked = this.#isLocked
+    this.lock(false)
+    try {
+      run()
+    } finally {
+      this.lock(isLocked)
+    }
+  }
+
+  #onlyOf(name: string): Control | undefined {
+    const [control, other] = controlsOf(this.element).filter((one) => one.name === name)
+    return other ? undefined : control
+  }
+}
