@@ -1,8 +1,8 @@
 /**
- * Builds `dist/`: the sources one to one as ES modules with their types, and the worker as one file and as text. Fails
- * when the page's bundle holds what belongs to the worker, and prints the size of each part. With `--unchecked`, for an
- * installation from git, it does neither. With `--if-stale` it keeps a build of the present sources, which has to be
- * a checked one unless `--unchecked` is given too.
+ * Builds `dist/`: the sources one to one as ES modules with their types, the worker as one file and as text, and the
+ * files for a page without a bundler. Fails when the page's bundle holds what belongs to the worker, and prints the size
+ * of each part. With `--unchecked`, for an installation from git, it does neither. With `--if-stale` it keeps a build of
+ * the present sources, which has to be a checked one unless `--unchecked` is given too.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { gzipSync } from 'node:zlib'
 import { build, type Metafile } from 'esbuild'
+import { bundleBrowserFiles, writeBrowserFiles } from './browser-files.js'
 import { beginStamp, isBuilt } from './build-stamp.js'
 import { writeCopies } from './copies.js'
 import { writeInlined } from './inlined.js'
@@ -44,7 +45,9 @@ await withLock(join(root, 'node_modules/.cache/comity/build.lock'), async () => 
   const worker = await writeWorker()
   await writeSimplePeer(dist)
   await writeInlined(dist)
+  const browserFiles = await bundleBrowserFiles(dist, worker)
   await slim(dist)
+  writeBrowserFiles(dist, browserFiles)
   if (kind === 'checked') await checkParts(worker)
   stamp()
 })

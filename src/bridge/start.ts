@@ -17,8 +17,8 @@ export { completeWorkers, loadLateSource } from './late-script.js'
  */
 const helloWithin = 60_000
 
-/** The source text of the library's own worker, or the function of `join({ worker })`. */
-type Origin = string | (() => Worker)
+/** The source text of the library's own worker, its address in `dist/browser`, or the function of `join({ worker })`. */
+type Origin = string | URL | (() => Worker)
 
 /**
  * The workers that start or run. Each function has a worker of its own, since its caller may expect
@@ -58,7 +58,9 @@ async function launch(from: Origin, adopt: Adopt): Promise<Reply<PageWorker>> {
       ? { type: 'sandboxed' as const }
       : isFromUser
         ? greet(from, adopt)
-        : startSource(from, adopt))
+        : typeof from === 'string'
+          ? startSource(from, adopt)
+          : startFile(from, adopt))
     if (started instanceof PageWorker) return { ok: true, value: started }
     // A violation is reported in a task of its own, which may come after the error that it caused.
     await new Promise((resolve) => setTimeout(resolve))
@@ -94,10 +96,23 @@ async function startSource(source: string, adopt: Adopt): Promise<PageWorker | T
   return fromFile instanceof PageWorker ? fromFile : fromBlob
 }
 
-async function startBlob(scripts: string[], adopt: Adopt): Promise<PageWorker | Trouble> {
+/** The file is a classic script, since a module worker in Firefox before 114 cannot import one. */
+async function startFile({ href, origin }: URL, adopt: Adopt): Promise<PageWorker | Trouble> {
+  const fromFile = origin === self.origin && (await greet(() => new Worker(trusted(href), { name: 'comity' }), adopt))
+  if (fromFile instanceof PageWorker || (fromFile && fromFile.type !== 'refused')) return fromFile
+  // No worker starts from another origin, and a policy may allow only blobs. A worker from a Blob has the page's policy.
+  const address = `self.trustedTypes?.createPolicy('comity',{createScriptURL:url=>url}).createScriptURL(url)`
+  const loader = `{let url=${JSON.stringify(href)};try{url=${address}??url}catch{}importScripts(url)}`
+  return startBlob([loader], adopt, 'classic')
+}
+
+/** The library's script runs as either type. A page from a file cannot start a module worker. */
+async function startBlob(
+  scripts: string[],
+  adopt: Adopt,
+  type: WorkerType = location.protocol === 'file:' ? 'classic' : 'module',
+): Promise<PageWorker | Trouble> {
   const url = URL.createObjectURL(new Blob(scripts, { type: 'text/javascript' }))
-  // The script runs as either type. A page from a file cannot start a module worker.
-  const type = location.protocol === 'file:' ? 'classic' : 'module'
   const started = await greet(() => new Worker(trusted(url), { type, name: 'comity' }), adopt)
   URL.revokeObjectURL(url)
   return started

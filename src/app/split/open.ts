@@ -7,6 +7,7 @@ import { usualCalls } from '../facts.js'
 import { firstVisitOfAddress } from '../first/visit.js'
 import type { OpenRoomOptions } from '../options.js'
 import { english } from '../words.js'
+import { mayLackMailbox } from './early.js'
 import { loadPatiently, loadRest, type Rest, rest } from './load.js'
 
 /** Set by a first visit. Later calls follow its call, since the first one gives a visit its options. */
@@ -17,7 +18,7 @@ let failed: BarFrame | undefined
 export function openRoom(name: string, options?: OpenRoomOptions<never>): Promise<Room> {
   failed?.remove()
   if (rest) return rest.openRoom(name, options)
-  const first = firstVisitOfAddress(name, options, document.querySelector('meta[name=comity-first-visit]') !== null)
+  const first = firstVisitOfAddress(name, options, mayLackMailbox())
   if (first) {
     loading ??= first.answered.then(() => loadPatiently((error) => first.sayFailed(error)))
     const loaded = loading

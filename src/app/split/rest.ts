@@ -1,4 +1,5 @@
-/** What a build with `comity/vite` loads after the app's first script. */
+/** What `comity.js`, and a build with `comity/vite`, load after their first script. */
+export { forget, join } from '../../client/join.js'
 export { deleteRoom, forgetRoom, removePerson, replaceLink } from '../endings.js'
 export { openAfter, openRoom } from '../open.js'
 export { openInviteAfter, roomsOf } from '../rooms-of.js'

@@ -10,6 +10,7 @@ import { checkInvite, checkLink, isAnchorOf } from '../link/app-links.js'
 import type { KnownRoom } from '../link/known-rooms.js'
 import { inviteTo, loadDecoded } from '../link/links.js'
 import type { ListedRoom, OpenInviteOptions, Rooms, RoomsOptions } from '../rooms-of.js'
+import { mayLackMailbox } from './early.js'
 import { loadPatiently, rest } from './load.js'
 
 export function roomsOf(name: string, options: RoomsOptions<never>): Rooms<never> {
@@ -43,8 +44,7 @@ export function roomsOf(name: string, options: RoomsOptions<never>): Rooms<never
     remove: async (...all: Parameters<Rooms['remove']>) => (await whole).remove(...all),
     async open(text: string, more?: OpenInviteOptions<never>) {
       const [invite, all] = [checkInvite(text), optionsOfOpen(common, more)]
-      const mayLackMailbox = document.querySelector('meta[name=comity-first-visit]') !== null
-      const first = !rest && firstVisitOfInvite(name, invite, all, linkTo, mayLackMailbox)
+      const first = !rest && firstVisitOfInvite(name, invite, all, linkTo, mayLackMailbox())
       if (!first)
         return (await unlessAborted(whole, more?.signal instanceof AbortSignal ? more.signal : undefined)).open(
           text,

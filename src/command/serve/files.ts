@@ -3,9 +3,9 @@ import type { Stats } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
 import { type IncomingMessage, type RequestListener, type ServerResponse, STATUS_CODES } from 'node:http'
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
-import { CompressedSender } from './compressed.js'
+import { CompressedSender } from '../../signaling/files/compressed.js'
+import { ContentTags } from '../../signaling/files/tags.js'
 import { send } from './send.js'
-import { ContentTags } from './tags.js'
 
 /**
  * The types of the files that Unity builds with `.br` or `.gz` appended, and that the browser has to unpack. Any other

@@ -15,12 +15,17 @@ export class PendingSockets {
   /** A socket is pending again after each mailbox request, and needs only one listener. */
   readonly #watched = new WeakSet<Duplex>()
 
-  /** Takes a new socket, and cuts older ones until both limits hold. Each limit is at least 1. */
-  add(socket: Duplex, address: string, max: { readonly inAll: number; readonly ofAddress: number }): void {
+  /** Takes a new socket, and cuts older ones until both limits hold. Each limit is at least 1. It may stay for `forMs`. */
+  add(
+    socket: Duplex,
+    address: string,
+    max: { readonly inAll: number; readonly ofAddress: number },
+    forMs: number = pendingMs,
+  ): void {
     this.remove(socket)
     const ofAddress = this.#byAddress.get(address) ?? new Set()
     this.#byAddress.set(address, ofAddress.add(socket))
-    this.#all.set(socket, { address, timer: setTimeout(() => this.#cut(socket), pendingMs).unref() })
+    this.#all.set(socket, { address, timer: setTimeout(() => this.#cut(socket), forMs).unref() })
     if (!this.#watched.has(socket)) socket.once('close', () => this.remove(socket))
     this.#watched.add(socket)
     this.#cutOldest(ofAddress, max.ofAddress)

@@ -1,4 +1,4 @@
-/** Sends an app's files with brotli once that is made, and until then with gzip, which it makes while it sends. */
+/** Sends files with brotli once that is made, and until then with gzip, which it makes while it sends. */
 import type { Stats } from 'node:fs'
 import { open } from 'node:fs/promises'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -87,6 +87,7 @@ function accepts({ headers }: IncomingMessage, ...names: string[]): boolean {
   return entry !== undefined && !/;q=0(\.0*)?$/.test(entry)
 }
 
-function hasCached({ headers }: IncomingMessage, etag: string): boolean {
+/** Whether the browser says that it has the answer with that ETag. */
+export function hasCached({ headers }: IncomingMessage, etag: string): boolean {
   return (headers['if-none-match'] ?? '').split(',').some((tag) => [etag, '*'].includes(tag.trim()))
 }
