@@ -116,6 +116,8 @@ export const onlyInAllFiles: readonly string[] = [
   'test/browser/recovery.spec.ts',
   'test/package/look.test.ts',
   'test/node/outage.test.ts',
+  // CI has the same stories on an app in Node.
+  'test/browser/pages-django.spec.ts',
   // CI runs the same table on workerd, and Node's server has its own tests.
   'test/cloudflare/node.test.ts',
   // The installed package in further settings: from git, beside other versions of its optional packages, and with the

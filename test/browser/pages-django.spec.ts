@@ -1,0 +1,78 @@
+/** Forms that post, in the admin of examples/django. `PYTHON` names a Python with Django, and `COMITY_SHOTS` a folder for screenshots. */
+import { join } from 'node:path'
+import process from 'node:process'
+import { findDjango, noDjango } from '../../scripts/django-python.js'
+import { test } from './kit.js'
+import { fresh, pat, sam } from './pages-app.js'
+import { DjangoApp } from './pages-django.js'
+import { expect, type Person } from './pages-person.js'
+import { storiesOn } from './pages-scene.js'
+import { commonStories } from './pages-stories.js'
+
+const python = findDjango()
+test.skip(!python, noDjango)
+
+const story = storiesOn(() => DjangoApp.start(`${python}`))
+commonStories(story)
+
+story('the digest refuses a write between the load and the POST, and her next save merges', async (scene) => {
+  const ann = await scene.enter('ann')
+  const written = { name: 'By a job', contacts: [sam] }
+  await ann.visit(scene.path.replace('/admin/', '/checked/'))
+  await ann.hasBanner()
+  await ann.enter({ phone: '555 111' })
+  await scene.beforePost(ann, () => scene.job(written))
+  await ann.press('Save')
+  await expect(ann.page.locator('.errorlist').getByText('This record has changed meanwhile')).toBeVisible()
+  await scene.isStored(written, 1)
+
+  await ann.hasBanner()
+  await ann.save()
+  await scene.isSaved(ann, { ...written, phone: '555 111' }, 2)
+})
+
+story('the form for a new record is left alone', async (scene) => {
+  const { app } = scene
+  const ann = await scene.enter('ann')
+  await ann.visit(`${app.listPath}add/`)
+  await expect(ann.bar).toBeAttached()
+  await ann.enter({ name: 'Yew Tools', country: 'Spain' })
+  await expect(ann.banner).toHaveCount(0)
+  expect(await ann.drafts()).toEqual([])
+  await ann.press('Save')
+  await expect(ann.page.getByText('was added successfully')).toBeVisible()
+  expect(app.stored(scene.id + 1)).toMatchObject({ name: 'Yew Tools', country: 'Spain' })
+})
+
+story('the banner is in view inside the admin: locked, waiting, and with questions', async (scene) => {
+  const [ann, ben] = await scene.annEdits()
+  await expect(ben.banner).toBeInViewport()
+  await shoot(ben, 'locked')
+  await ben.openList()
+  await expect(ben.mark(scene.id)).toHaveText('Ann')
+  await shoot(ben, 'list')
+
+  await ann.enter({ notes: fresh.notes.replace('spring', 'autumn'), tags: ['Export'] })
+  await ann.changeContact({ ...pat, phone: '11' })
+  await ann.line.enter('offline')
+  await ann.press('Save')
+  await ann.reads('Your changes will be sent when the server answers')
+  await expect(ann.banner).toBeInViewport()
+  await shoot(ann, 'waiting')
+
+  scene.job({ notes: fresh.notes.replace('spring', 'winter'), tags: ['Retail', 'Online'], contacts: [sam] })
+  await ann.line.leave()
+  for (const text of ['winter', 'Pat']) await expect(ann.question.filter({ hasText: text })).toBeVisible()
+  await expect(ann.banner).toBeInViewport()
+  await shoot(ann, 'questions')
+  expect(scene.site.posts).toEqual([])
+})
+
+async function shoot({ page }: Person, name: string): Promise<void> {
+  const folder = process.env['COMITY_SHOTS']
+  if (!folder) return
+  for (const colorScheme of ['dark', 'light'] as const) {
+    await page.emulateMedia({ colorScheme })
+    await page.screenshot({ path: join(folder, `django-${name}-${colorScheme}.png`), animations: 'disabled' })
+  }
+}
