@@ -16,12 +16,20 @@ export function addressOf(url: string, base: string = document.baseURI): string 
 /** Each form that has the attribute or an element with it, and the address that the attribute names. */
 export function markedIn(page: Document): Map<HTMLFormElement, string> {
   const marked = [...page.querySelectorAll(`form[${mark}], form [${mark}]`)].map(plain)
-  return new Map(marked.map((one) => [one.closest('form') as HTMLFormElement, one.getAttribute(mark) ?? '']))
+  const all = marked.map((one) => [one.closest('form') as HTMLFormElement, one.getAttribute(mark) ?? ''] as const)
+  // An app may give each form the attribute.
+  return new Map(all.filter(([form]) => !isLoginForm(form)))
 }
 
 /** True for a page that asks for a password, and has no record. */
 export function isLogin(page: Document): boolean {
-  return markedIn(page).size === 0 && page.querySelector('[type=password]') !== null
+  return markedIn(page).size === 0 && [...page.forms].some(isLoginForm)
+}
+
+function isLoginForm(form: HTMLFormElement): boolean {
+  const types = ([...plain(form).elements] as HTMLInputElement[]).map(({ type }) => type)
+  const typed = types.filter((type) => type && !/hidden|checkbox|submit|button|image|fieldset/.test(type))
+  return typed.includes('password') && typed.length <= 2
 }
 
 /** The form of a new record is another one for each person, and no load shows what became of it. */

@@ -1,5 +1,4 @@
 /** Her press of Save. It holds the form's submit until the merge is done, and then lets the browser post. */
-import { plain } from '../forms/dom.js'
 import { type Draft, touchedIn } from '../records/draft.js'
 import { listen } from '../records/form/page.js'
 import { isListKey } from '../records/paths.js'
@@ -12,6 +11,7 @@ import { fill } from './fill.js'
 import type { Posts } from './posts.js'
 import { controlsOf, isUnstorable, type Reading, withoutTicked } from './read.js'
 import type { RenderedForm } from './rendered-form.js'
+import { submitAgain } from './submit.js'
 
 /** What all forms of a page share. */
 export interface PageParts extends Parts {
@@ -144,7 +144,7 @@ export class Press {
     try {
       this.#form.unlocked(() => {
         arm()
-        plain(element).requestSubmit(button?.form === element ? button : null)
+        submitAgain(element, button)
       })
     } finally {
       this.#isReplaying = false
