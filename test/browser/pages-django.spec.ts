@@ -1,7 +1,7 @@
 /** Forms that post, in the admin of examples/django. `PYTHON` names a Python with Django, and `COMITY_SHOTS` a folder for screenshots. */
 import { join } from 'node:path'
 import process from 'node:process'
-import { findDjango, noDjango } from '../../scripts/django-python.js'
+import { noDjango, provideDjango } from '../../scripts/django-python.js'
 import { test } from './kit.js'
 import { fresh, pat, sam } from './pages-app.js'
 import { DjangoApp } from './pages-django.js'
@@ -9,13 +9,14 @@ import { expect, type Person } from './pages-person.js'
 import { storiesOn } from './pages-scene.js'
 import { commonStories } from './pages-stories.js'
 
-const python = findDjango()
-test.skip(!python, noDjango)
+const story = storiesOn(() => {
+  const python = provideDjango()
+  test.skip(!python, noDjango)
+  return DjangoApp.start(`${python}`)
+})
+test.describe('Django', () => commonStories(story))
 
-const story = storiesOn(() => DjangoApp.start(`${python}`))
-commonStories(story)
-
-story('the digest refuses a write between the load and the POST, and her next save merges', async (scene) => {
+story('the digest refuses a write between the load and the POST, and her next save merges', async ({ scene }) => {
   const ann = await scene.enter('ann')
   const written = { name: 'By a job', contacts: [sam] }
   await ann.visit(scene.path.replace('/admin/', '/checked/'))
@@ -31,7 +32,7 @@ story('the digest refuses a write between the load and the POST, and her next sa
   await scene.isSaved(ann, { ...written, phone: '555 111' }, 2)
 })
 
-story('the form for a new record is left alone', async (scene) => {
+story('the form for a new record is left alone', async ({ scene }) => {
   const { app } = scene
   const ann = await scene.enter('ann')
   await ann.visit(`${app.listPath}add/`)
@@ -44,7 +45,7 @@ story('the form for a new record is left alone', async (scene) => {
   expect(app.stored(scene.id + 1)).toMatchObject({ name: 'Yew Tools', country: 'Spain' })
 })
 
-story('the banner is in view inside the admin: locked, waiting, and with questions', async (scene) => {
+story('the banner is in view inside the admin: locked, waiting, and with questions', async ({ scene }) => {
   const [ann, ben] = await scene.annEdits()
   await expect(ben.banner).toBeInViewport()
   await shoot(ben, 'locked')

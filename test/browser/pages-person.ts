@@ -4,7 +4,10 @@ import { type BrowserContext, type Locator, type Page, expect as quickly } from 
 import type { App, Contact, Customer, Field } from './pages-app.js'
 import type { TunnelLine } from './tunnel.js'
 
-/** A step may wait this long, ms: for a lease, and for the new start of a room that has lost a page, on a busy machine. */
+/**
+ * A step may wait this long, ms: for a lease, and for the new start of a room that has lost a page, on a busy machine.
+ * With a lower `COMITY_STEP_MS`, a story fails sooner.
+ */
 export const timeout = Number(process.env['COMITY_STEP_MS']) || 90_000
 export const expect = quickly.configure({ timeout })
 

@@ -116,20 +116,21 @@ export class Scene<A extends App = App> {
   }
 }
 
-export type Story<A extends App = App> = (title: string, tell: (scene: Scene<A>) => Promise<void>) => void
-
-/** Gives the tests of this file or group one site, and returns the function that declares such a test. */
-export function storiesOn<A extends App>(start: () => A | Promise<A>): Story<A> {
+/** Gives the tests of this file or group one site. Returns a `test` that has the fixture `scene`. */
+export function storiesOn<A extends App>(start: () => A | Promise<A>) {
   let site: Site<A>
-  let scene: Scene<A>
   test.beforeAll(async () => {
     site = await Site.open(await start())
   })
-  test.beforeEach(async ({ browser }) => {
-    await site.beginTest()
-    scene = new Scene(site, browser)
-  })
-  test.afterEach(() => scene?.close())
   test.afterAll(() => site?.close())
-  return (title, tell) => test(title, () => tell(scene))
+  return test.extend<{ scene: Scene<A> }>({
+    scene: async ({ browser }, use) => {
+      await site.beginTest()
+      const scene = new Scene(site, browser)
+      await use(scene)
+      await scene.close()
+    },
+  })
 }
+
+export type Story = (title: string, tell: (fixtures: { scene: Scene }) => Promise<void>) => void

@@ -33,7 +33,7 @@ export function commonStories(story: Story): void {
 }
 
 function lockStories(story: Story): void {
-  story('her first change locks his form, and her save frees it', async (scene) => {
+  story('her first change locks his form, and her save frees it', async ({ scene }) => {
     const [ann, ben] = await scene.annEdits()
     for (const field of ['name', 'country', 'status', 'key_account', 'credit_limit', 'renewal', 'notes'] as const)
       await expect(ben.field(field).first(), field).not.toBeEditable()
@@ -46,7 +46,7 @@ function lockStories(story: Story): void {
     await expect(ben.field('phone')).toBeEditable()
   })
 
-  story('Ben asks, Ann declines and then hands over, and both saves count', async (scene) => {
+  story('Ben asks, Ann declines and then hands over, and both saves count', async ({ scene }) => {
     const [ann, ben] = await scene.annEdits()
     await ben.press('Ask to edit')
     await ann.press('Decline')
@@ -64,22 +64,25 @@ function lockStories(story: Story): void {
     await scene.isSaved(ann, { name: 'By Ben', phone }, 2)
   })
 
-  story('after a takeover she keeps her draft, and her save asks about the field that both changed', async (scene) => {
-    const [ann, ben] = await scene.annEdits()
-    await takesOver(ben, ann)
-    await ann.reads('Your unsaved changes are kept')
-    await ben.enter({ phone: '555 222', tags: ['Export'] })
-    await ben.save()
-    await scene.isSaved(ben, { phone: '555 222', tags: ['Export'] })
+  story(
+    'after a takeover she keeps her draft, and her save asks about the field that both changed',
+    async ({ scene }) => {
+      const [ann, ben] = await scene.annEdits()
+      await takesOver(ben, ann)
+      await ann.reads('Your unsaved changes are kept')
+      await ben.enter({ phone: '555 222', tags: ['Export'] })
+      await ben.save()
+      await scene.isSaved(ben, { phone: '555 222', tags: ['Export'] })
 
-    await savesWhenFree(ann)
-    await expect(ann.question).toContainText('555 222')
-    await scene.isStored({ phone: '555 222', tags: ['Export'] }, 1)
-    await ann.press('Keep mine')
-    await scene.isSaved(ann, { phone, tags: ['Export'] }, 2)
-  })
+      await savesWhenFree(ann)
+      await expect(ann.question).toContainText('555 222')
+      await scene.isStored({ phone: '555 222', tags: ['Export'] }, 1)
+      await ann.press('Keep mine')
+      await scene.isSaved(ann, { phone, tags: ['Export'] }, 2)
+    },
+  )
 
-  story('the list names the editor, until she discards her draft', async (scene) => {
+  story('the list names the editor, until she discards her draft', async ({ scene }) => {
     const other = scene.app.add()
     const ben = await scene.enter('ben')
     const [ann] = await Promise.all([scene.annTypes(), ben.openList()])
@@ -93,7 +96,7 @@ function lockStories(story: Story): void {
     await scene.isStored({}, 0)
   })
 
-  story('the lock stays hers across a reload and a validation error, also while he asks', async (scene) => {
+  story('the lock stays hers across a reload and a validation error, also while he asks', async ({ scene }) => {
     const [ann, ben] = await scene.annEdits()
     const seen = await ben.field('phone').evaluateHandle((input: HTMLInputElement) => {
       const seen = { wasFree: false }
@@ -131,7 +134,7 @@ function lockStories(story: Story): void {
 }
 
 function controlStories(story: Story): void {
-  story('each kind of control outlasts a reload, is saved, and reaches the colleague', async (scene) => {
+  story('each kind of control outlasts a reload, is saved, and reaches the colleague', async ({ scene }) => {
     const [ann, ben] = await scene.annEdits()
     await ann.enter(eachControl)
     await ann.page.reload()
@@ -143,7 +146,7 @@ function controlStories(story: Story): void {
     await scene.shows(ben, eachControl)
   })
 
-  story('an emptied choice and an emptied text are saved as empty', async (scene) => {
+  story('an emptied choice and an emptied text are saved as empty', async ({ scene }) => {
     const ann = await scene.opens('ann')
     const emptied = { phone: '', notes: '', tags: [] }
     await ann.enter(emptied)
@@ -153,7 +156,7 @@ function controlStories(story: Story): void {
     await scene.isSaved(ann, emptied)
   })
 
-  story('added and removed rows outlast a reload, are saved, and reach the colleague', async (scene) => {
+  story('added and removed rows outlast a reload, are saved, and reach the colleague', async ({ scene }) => {
     const [ann, ben] = await scene.annEdits()
     const contacts = await changesRows(ann)
     await ann.page.reload()
@@ -164,7 +167,7 @@ function controlStories(story: Story): void {
     await scene.shows(ben, { phone, contacts })
   })
 
-  story('a row that he deletes meanwhile leaves her form, and shifts none of her values', async (scene) => {
+  story('a row that he deletes meanwhile leaves her form, and shifts none of her values', async ({ scene }) => {
     const [ann, ben] = await scene.annEdits()
     const contacts = [{ ...sam, phone: '22' }, kim]
     await ann.changeContact({ ...sam, phone: '22' })
@@ -176,7 +179,7 @@ function controlStories(story: Story): void {
     await scene.isSaved(ann, { phone, contacts }, 2)
   })
 
-  story('her change of a row that he deletes meanwhile is a question', async (scene) => {
+  story('her change of a row that he deletes meanwhile is a question', async ({ scene }) => {
     const [ann, ben] = await scene.annEdits()
     await ann.changeContact({ ...pat, phone: '11' })
     await deletesPat(scene, ben, ann)
@@ -189,7 +192,7 @@ function controlStories(story: Story): void {
     await scene.isSaved(ann, { phone, contacts: [sam, { ...pat, phone: '11' }] }, 2)
   })
 
-  story('her deletion of a row that he changes meanwhile is a question', async (scene) => {
+  story('her deletion of a row that he changes meanwhile is a question', async ({ scene }) => {
     const [ann, ben] = await scene.annEdits()
     const contacts = [{ ...pat, phone: '77' }, sam]
     await ann.removeContact('Pat')
@@ -206,7 +209,7 @@ function controlStories(story: Story): void {
 }
 
 function jobStories(story: Story): void {
-  story('her save keeps what a job has written to other fields, lines and rows', async (scene) => {
+  story('her save keeps what a job has written to other fields, lines and rows', async ({ scene }) => {
     const ann = await scene.annTypes()
     const written = { credit_limit: 9_000, key_account: false, tags: ['Online'], contacts: [sam, kim] }
     await ann.enter({ notes: fresh.notes.replace('spring', 'autumn') })
@@ -215,7 +218,7 @@ function jobStories(story: Story): void {
     await scene.isSaved(ann, { ...written, phone, notes: 'Orders each autumn.\nPrefers a call to a visit.' })
   })
 
-  story('her save asks about the field that a job has written, and then posts with her button', async (scene) => {
+  story('her save asks about the field that a job has written, and then posts with her button', async ({ scene }) => {
     const ann = await scene.annTypes()
     const theirs = '<b>999</b>'
     await ann.enter({ name: 'Renamed' })
@@ -232,7 +235,7 @@ function jobStories(story: Story): void {
 }
 
 function browserStories(story: Story): void {
-  story('"Save and continue" leads back to the form, and a second save adds no row twice', async (scene) => {
+  story('"Save and continue" leads back to the form, and a second save adds no row twice', async ({ scene }) => {
     const ann = await scene.annTypes()
     const contacts = [pat, sam, kim]
     await ann.addContact(kim)
@@ -248,20 +251,20 @@ function browserStories(story: Story): void {
     await scene.isSaved(ann, { name: 'Renamed', phone, contacts }, 2)
   })
 
-  story('Save without a change posts as ever', async (scene) => {
+  story('Save without a change posts as ever', async ({ scene }) => {
     const ann = await scene.opens('ann')
     await ann.save()
     await scene.isSaved(ann, {})
   })
 
-  story('a double click on Save posts once', async (scene) => {
+  story('a double click on Save posts once', async ({ scene }) => {
     const ann = await scene.annTypes()
     await ann.addContact(kim)
     await ann.button('Save').dblclick()
     await scene.isSaved(ann, { phone, contacts: [pat, sam, kim] })
   })
 
-  story('Back after a save shows the record as it is now, and brings no draft back', async (scene) => {
+  story('Back after a save shows the record as it is now, and brings no draft back', async ({ scene }) => {
     const ann = await scene.annTypes()
     const now = { phone: '555 999', contacts: [pat, sam, kim] }
     await ann.addContact(kim)
@@ -278,7 +281,7 @@ function browserStories(story: Story): void {
     await scene.isSaved(ann, { ...now, name: 'Renamed' }, 2)
   })
 
-  story('what she types before the script has come is her draft, and takes the lock', async (scene) => {
+  story('what she types before the script has come is her draft, and takes the lock', async ({ scene }) => {
     const [ann, ben] = await Promise.all([scene.enter('ann'), scene.opens('ben')])
     await ann.openList()
     const typed = { phone: `${fresh.phone} 12`, key_account: false }
@@ -305,7 +308,7 @@ function browserStories(story: Story): void {
 }
 
 function faultStories(story: Story): void {
-  story('a save in a tunnel is merged and posted once afterwards', async (scene) => {
+  story('a save in a tunnel is merged and posted once afterwards', async ({ scene }) => {
     const ann = await scene.annTypes()
     await ann.line.enter('offline')
     await ann.enter(eachControl)
@@ -322,7 +325,7 @@ function faultStories(story: Story): void {
     await scene.isSaved(ann, { ...eachControl, name: 'Renamed', contacts: [sam, kim] }, 2)
   })
 
-  story('the list posts the save of a tab that she has closed in a tunnel', async (scene) => {
+  story('the list posts the save of a tab that she has closed in a tunnel', async ({ scene }) => {
     const ann = await scene.annTypes()
     await ann.enter(eachControl)
     const contacts = await changesRows(ann)
@@ -331,7 +334,7 @@ function faultStories(story: Story): void {
     await scene.isStored({ ...eachControl, contacts }, 1)
   })
 
-  story('the bar lists a waiting save that the app refuses, and leads to her draft', async (scene) => {
+  story('the bar lists a waiting save that the app refuses, and leads to her draft', async ({ scene }) => {
     const ann = await scene.annTypes()
     await ann.enter({ name: '' })
     const list = await closesInTunnel(ann)
@@ -348,7 +351,7 @@ function faultStories(story: Story): void {
     await expect(link).toBeHidden()
   })
 
-  story('a closed tab frees the lock, and her next tab has the draft', async (scene) => {
+  story('a closed tab frees the lock, and her next tab has the draft', async ({ scene }) => {
     const [ann, ben] = await scene.annEdits()
     const tab = await ann.newTab()
     await tab.openList()
@@ -364,7 +367,7 @@ function faultStories(story: Story): void {
     await scene.isSaved(tab, { name: 'By Ben', phone }, 2)
   })
 
-  story('after an ended login her save waits, and is posted when she has logged in again', async (scene) => {
+  story('after an ended login her save waits, and is posted when she has logged in again', async ({ scene }) => {
     const ann = await scene.annTypes()
     await scene.app.endLogin(ann.browser)
     await ann.press('Save')
@@ -376,14 +379,14 @@ function faultStories(story: Story): void {
     await scene.isStored({ phone }, 1)
   })
 
-  story('her save has the new CSRF token', async (scene) => {
+  story('her save has the new CSRF token', async ({ scene }) => {
     const ann = await scene.annTypes()
     await scene.app.changeToken(ann.browser)
     await ann.save()
     await scene.isSaved(ann, { phone })
   })
 
-  story('if Comity’s server stops while she edits, her save still merges', async (scene) => {
+  story('if Comity’s server stops while she edits, her save still merges', async ({ scene }) => {
     const ann = await scene.annTypes()
     await scene.site.stopComity()
     scene.job({ name: 'By a job' })
@@ -397,7 +400,7 @@ function faultStories(story: Story): void {
     await scene.isStored({ name: 'By a job', phone }, 1)
   })
 
-  story('without Comity’s server the form posts as ever', async (scene) => {
+  story('without Comity’s server the form posts as ever', async ({ scene }) => {
     await scene.site.stopComity()
     const ann = await scene.enter('ann')
     await ann.visit(scene.path)
@@ -421,7 +424,7 @@ function badInputStories(story: Story): void {
       '<form method="post" data-comity-record><input name="username"><input type="password" name="password"></form>',
   }
   for (const [kind, main] of Object.entries(wrongPages))
-    story(`a page ${kind} at the record’s address ends no draft`, async (scene) => {
+    story(`a page ${kind} at the record’s address ends no draft`, async ({ scene }) => {
       const ann = await scene.annTypes()
       const body = `<!doctype html><title>Away</title>${scriptTag}${main}`
       await ann.page.route(ann.line.url + scene.path, (route) => route.fulfill({ contentType: 'text/html', body }))
@@ -436,7 +439,7 @@ function badInputStories(story: Story): void {
       await scene.isSaved(ann, { phone })
     })
 
-  story('a save whose load finds no form posts nothing, and ends no draft', async (scene) => {
+  story('a save whose load finds no form posts nothing, and ends no draft', async ({ scene }) => {
     const ann = await scene.annTypes()
     const body = wrongPages['without the form']
     await ann.page.route(ann.line.url + scene.path, (route) => route.fulfill({ contentType: 'text/html', body }))
@@ -447,21 +450,24 @@ function badInputStories(story: Story): void {
     await scene.isStored({}, 0)
   })
 
-  story('a POST that is redirected to the login form ends no draft, and is not sent again by itself', async (scene) => {
-    const ann = await scene.annTypes()
-    await scene.beforePost(ann, () => scene.app.endLogin(ann.browser))
-    await ann.press('Save')
-    await ann.logIn()
+  story(
+    'a POST that is redirected to the login form ends no draft, and is not sent again by itself',
+    async ({ scene }) => {
+      const ann = await scene.annTypes()
+      await scene.beforePost(ann, () => scene.app.endLogin(ann.browser))
+      await ann.press('Save')
+      await ann.logIn()
 
-    await ann.open(scene.id)
-    await scene.shows(ann, { phone })
-    await ann.hasDraft(phone)
-    await scene.isStored({}, 1)
-    await ann.save()
-    await scene.isSaved(ann, { phone }, 2)
-  })
+      await ann.open(scene.id)
+      await scene.shows(ann, { phone })
+      await ann.hasDraft(phone)
+      await scene.isStored({}, 1)
+      await ann.save()
+      await scene.isSaved(ann, { phone }, 2)
+    },
+  )
 
-  story('a form with a chosen file posts the file', async (scene) => {
+  story('a form with a chosen file posts the file', async ({ scene }) => {
     const ann = await scene.annTypes()
     const file = { name: 'contract.txt', mimeType: 'text/plain', buffer: Buffer.from('Signed') }
     await ann.field('contract').setInputFiles(file)

@@ -8,6 +8,7 @@ DATA = Path(os.environ["DATA"])
 DEBUG = True
 SECRET_KEY = "This example serves only this machine, so its key is public"
 ROOT_URLCONF = "crm.urls"
+TIME_ZONE = "UTC"
 STATIC_URL = "static/"
 MEDIA_URL = "uploads/"
 MEDIA_ROOT = DATA / "uploads"
