@@ -1,7 +1,8 @@
 /** What she has changed in a form before its record has loaded, also before this script has come. */
 import { plain } from '../forms/dom.js'
 import type { Change } from '../records/form/judge.js'
-import { isControl, listen } from '../records/form/page.js'
+import { type Control, isControl, listen } from '../records/form/page.js'
+import { isPicked } from '../records/form/plain-field.js'
 import { differences, only, type Values } from '../records/values.js'
 
 /** How the form has come. */
@@ -47,7 +48,17 @@ function hasUsed(form: HTMLFormElement): boolean {
 }
 
 function asRendered(form: HTMLFormElement): HTMLFormElement {
-  const copy = document.implementation.createHTMLDocument().importNode(form, true)
+  const copy = plain(form).cloneNode(true) as HTMLFormElement
   plain(copy).reset()
   return copy
+}
+
+/** Gives a control the value with which the server has rendered it. */
+export function reset(control: Control): void {
+  const { options } = control as Element as HTMLSelectElement
+  // A chooser's twin has no such value.
+  if (control.disabled || control.type === 'file') return
+  if (options) for (const option of options) option.selected = option.defaultSelected
+  else if (isPicked(control)) control.checked = control.defaultChecked
+  else if (isControl(control) && control.value !== control.defaultValue) control.value = control.defaultValue
 }

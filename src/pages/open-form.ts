@@ -4,12 +4,12 @@ import { plain } from '../forms/dom.js'
 import { drawIn } from '../records/banner.js'
 import { listen } from '../records/form/page.js'
 import { FormRecord } from '../records/record.js'
-import type { RecordActions } from '../records/types.js'
 import { checkWords } from '../records/words.js'
 import { addressOf, targetOf } from './address.js'
 import type { Shown } from './backend.js'
 import { wordsOf } from './labels.js'
-import { type PageParts, Press } from './press.js'
+import type { PageParts } from './outgoing.js'
+import { Press } from './press.js'
 import { RenderedForm } from './rendered-form.js'
 
 export interface OpenForm {
@@ -37,18 +37,12 @@ export function openForm(id: string, form: HTMLFormElement, isFirst: boolean, pa
   const draw = drawIn(host, true)
   const words = checkWords(wordsOf(form))
   const press: Press = new Press(id, rendered, record, parts, show, signal)
-  const { save, send, ask, withdraw, takeOver, handOver, decline, answer } = record
-  const discard = (): void => {
-    press.drop()
-    record.discard()
-  }
-  const actions: RecordActions = { save, send, ask, withdraw, takeOver, handOver, decline, answer, discard }
 
   function show(): void {
     const state = record.current
     // The form works as ever while its record loads.
     rendered.lock(Boolean(state.editor) || state.status === 'loggedOut' || state.status === 'otherAccount')
-    draw(press.isBusy ? { ...state, draft: 'saving' } : state, actions, words)
+    draw(press.isBusy ? { ...state, draft: 'saving' } : state, record, words)
   }
 
   function keepBanner(): void {

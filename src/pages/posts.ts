@@ -71,7 +71,7 @@ export class Posts {
     if (!this.#last?.at || this.#isOver(this.#last.at)) this.#store({ id, target })
     const [navigation] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[]
     const from = document.referrer && addressOf(document.referrer)
-    return isFirst && navigation?.type === 'navigate' && (from === id || from === target)
+    return isFirst && navigation?.type === 'navigate' && (from === id || from === addressOf(location.href))
   }
 
   /** The form is posting now. Resolves if the page is still there after the answer, as with htmx and Turbo. */

@@ -4,10 +4,11 @@ import type { Change } from '../records/form/judge.js'
 import { type Control, listen } from '../records/form/page.js'
 import type { Naming } from '../records/form/plain-entries.js'
 import { PlainForm } from '../records/form/plain-form.js'
+import { isListKey } from '../records/paths.js'
 import { differences, isAlike, only, type Values } from '../records/values.js'
 import { followChoosers } from './choosers.js'
-import { type Arrival, Early } from './early.js'
-import { isOfChooser, isStamp, type Names, shapeOf } from './names.js'
+import { type Arrival, Early, reset } from './early.js'
+import { isOfChooser, isStamp, type Names, shapeOf, startOf } from './names.js'
 import { controlsOf, type Reading, readForm } from './read.js'
 import { DrawnRows } from './rows.js'
 
@@ -79,8 +80,13 @@ export class RenderedForm implements Adapter {
     for (const { name, type, value } of controlsOf(this.element))
       if (type === 'hidden' && value && saved[name] === '' && this.#seen[name] === value) this.#own.add(name)
     const now = this.read().values
+    const change = this.#early.changeOf(now, saved)
     this.#seen = now
-    return this.#early.changeOf(now, saved)
+    // After Back, a browser puts the row that she has added and saved into the form's blank one.
+    const lists = Object.keys(now).filter((key) => isListKey(key) && !(key in change.to))
+    for (const control of controlsOf(this.element))
+      if (lists.some((key) => control.name.startsWith(startOf(key)))) reset(control)
+    return change
   }
 
   /** An editor that covers its control, as TinyMCE and Trix do, goes on from its own text. */
@@ -93,15 +99,15 @@ export class RenderedForm implements Adapter {
     return seen
   }
 
-  /** True if that field is a textarea which an editor covers. The editor may fill it only when the form is submitted. */
-  isEditor(field: string): boolean {
-    const control = this.#onlyOf(field)
-    const isHidden = control?.localName === 'textarea' && getComputedStyle(control)
-    return isHidden && (isHidden.display === 'none' || isHidden.visibility === 'hidden')
+  /** True for a textarea that an editor covers, or its name. The editor may fill it only when the form is submitted. */
+  isEditor(field: Control | string): boolean {
+    const control = typeof field === 'string' ? this.#onlyOf(field) : field
+    const style = control?.localName === 'textarea' ? getComputedStyle(control) : undefined
+    return style?.display === 'none' || style?.visibility === 'hidden'
   }
 
-  /** True if that editor has put back the text that it has had all along. */
-  hasKept(field: string, value: unknown): boolean {
+  /** True if that is the last value which the field has had by itself. */
+  hasHad(field: string, value: unknown): boolean {
     return isAlike(this.#seen[field], value)
   }
 

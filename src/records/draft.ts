@@ -1,5 +1,5 @@
 /** A person's unsaved changes of one record, and how the backend's answers change them. All functions are pure. */
-import { isIndex, type Path, shapeOf } from './paths.js'
+import { isIndex, type Path, shapeOf, valueAt } from './paths.js'
 import { idOf } from './rows.js'
 import type { DraftState, FieldConflict, RecordId, RecordVersion, Unconfirmed } from './types.js'
 import { differences, isAlike, mapFields, only, pick, type Values, without } from './values.js'
@@ -144,15 +144,22 @@ export function mapParts(draft: Draft, map: (values: Values) => Values): Draft {
   }
 }
 
-/** The draft with the backend's values in all fields that she has not touched, and with its new rows in the others. */
+/**
+ * The draft with the backend's values in all fields that she has not touched. The others get its new rows, and lose a
+ * deleted one that she has not changed.
+ */
 export function refreshed(draft: Draft, saved: Values): Draft {
   const [touched, held] = [touchedIn(draft), heldIn(draft)]
   const [base, values] = [{ ...draft.base }, { ...draft.values }]
-  const addRow: Rules['leaf'] = (three, path) =>
-    three.base === undefined && isIndex(path.at(-1)) && idOf(three.unsaved) ? three.unsaved : three.current
   for (const field of touched.filter((one) => one in base && !held.includes(one))) {
     const old = base[field]
-    base[field] = walk({ base: old, current: old, unsaved: saved[field] }, { leaf: addRow })
+    const leaf: Rules['leaf'] = ({ base: row, current, unsaved }, path) => {
+      if (!isIndex(path.at(-1))) return current
+      if (row === undefined) return idOf(unsaved) ? unsaved : current
+      const hers = [valueAt(values[field], path.slice(0, -1))].flat()
+      return unsaved === undefined && idOf(row) && hers.some((one) => isAlike(one, row)) ? undefined : current
+    }
+    base[field] = walk({ base: old, current: old, unsaved: saved[field] }, { leaf })
     if (base[field] !== old) values[field] = applied(values[field], old, base[field])
   }
   const fresh = (part: Values): Values => {

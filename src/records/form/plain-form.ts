@@ -164,7 +164,8 @@ export class PlainForm implements Adapter {
   /** Gives each field its owner, and shows the values that its controls lack. */
   #tie(isNews: boolean): void {
     const owners = new Map(this.#fields?.map(({ controls: [first], owner }) => [first, owner]))
-    const drawing = { isNews, isStray: (control: Control): boolean => isNews && this.#isStray(control) }
+    const isStray = (control: Control): boolean => isNews && this.#isStray(control)
+    const drawing = { isNews, isStray, drawsIds: Boolean(this.#naming) }
     const fields = this.#rows.tie(this.#entries(), this.#values, this.#base, drawing)
     const { added, vacated } = this.#rows
     this.#fields = fields

@@ -34,6 +34,8 @@ export interface Drawing {
   readonly isNews: boolean
   /** True for a control whose value has changed without an event. */
   isStray(control: Control): boolean
+  /** True if the app draws each saved row with its id, so that a blank slot's number tells nothing about such a row. */
+  readonly drawsIds: boolean
 }
 
 export interface Drawn {
@@ -69,7 +71,7 @@ export class ListTies {
     const had = before.filter(({ row }) => row && this.#free.has(row))
     const hasLost = had.some((slot) => !this.#drawn.some((one) => one.slot === slot))
     const loose = this.#drawn.filter((one) => !this.#keeps(one, hasLost, drawing))
-    if (loose.length > 0) this.#fill(loose, saved, drawing.isNews)
+    if (loose.length > 0) this.#fill(loose, saved, drawing)
     for (const { slot, number } of this.#drawn) if (slot.row) this.#numbers.set(slot.row, number)
     this.#reorder(had)
   }
@@ -88,7 +90,7 @@ export class ListTies {
   }
 
   /** Gives those slots the free rows: by what the app has drawn in them, then by their number, and then in order. */
-  #fill(loose: readonly Drawn[], saved: readonly Values[], isNews: boolean): void {
+  #fill(loose: readonly Drawn[], saved: readonly Values[], { isNews, drawsIds }: Drawing): void {
     const list = this.#list
     const kept = pairRows(saved, list, 'new')
     const removed = saved.filter((_, at) => kept[at] === -1)
@@ -98,8 +100,8 @@ export class ListTies {
     const open = loose.filter(({ slot }) => !slot.row && !idOf(slot.last) && !isRemoved(slot))
     const fresh = open.filter(({ isNew }) => isNew)
     this.#fillByContent(fresh, 'any')
-    for (const { slot, number } of open)
-      this.#take(slot, (row) => (this.#numbers.get(row) ?? `${list.indexOf(row)}`) === number)
+    const numberOf = (row: Values): string => this.#numbers.get(row) ?? `${list.indexOf(row)}`
+    for (const { slot, number } of drawsIds ? [] : open) this.#take(slot, (row) => numberOf(row) === number)
     // A row that a filter hides must not show in a slot that has been spare all along.
     for (const { slot, isNew } of loose) if (!slot.id) this.#take(slot, (row) => isNew || !this.#numbers.has(row))
 
