@@ -69,7 +69,7 @@ export type CoreName = (typeof coreNames)[number]
 const visitCases = ['10kb', '100kb', '1mb', 'plain', 'sending'] as const
 const changeCases = ['paper', 'tasks', 'wiki', 'album', 'hocuspocus', 'photos', 'busy-list', 'people', 'clock'] as const
 const returnCases = ['2kb', '2mb'] as const
-const firstCases = ['invited', 'known', 'large', 'breaking', 'virtual', 'slowed'] as const
+const firstCases = ['invited', 'file', 'known', 'large', 'breaking', 'virtual', 'slowed'] as const
 const caseNames = [...visitCases, ...changeCases, ...returnCases, ...firstCases] as const
 export type CaseName = (typeof caseNames)[number]
 /** A part runs all its cases unless some are named. A case selects its part. */

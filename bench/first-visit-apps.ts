@@ -4,6 +4,7 @@ import { copyFileSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from 'nod
 import { join } from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
+import { build as bundle } from 'esbuild'
 import { buildPackage } from '../scripts/built-library.js'
 import { root } from '../scripts/tree.js'
 
@@ -26,6 +27,22 @@ export function buildSmallApp(
   writeFileSync(join(project, 'index.html'), `${page}</script>`)
   writeFileSync(join(project, 'vite.config.ts'), config)
   return build(project)
+}
+
+/** Writes `apps/NAME.ts` into one HTML file that imports the server's `comity.js`. Resolves with that file's folder. */
+export async function writeOneFile(project: string, name: string): Promise<string> {
+  await buildPackage()
+  const entryPoints = [join(root, `bench/apps/${name}.ts`)]
+  const { outputFiles } = await bundle({
+    entryPoints,
+    bundle: true,
+    format: 'esm',
+    external: ['comity/*'],
+    write: false,
+  })
+  const script = outputFiles[0]?.text.replace(/"comity\/\w+"/g, '"/signal/comity.js"')
+  writeFileSync(join(project, 'index.html'), `${page.replace(' src="main.ts"', '')}${script}</script>`)
+  return project
 }
 
 /** Builds the plain starter. Resolves with the build's folder. */

@@ -8,10 +8,11 @@ import { chromium } from '@playwright/test'
 import { chromiumArgs, ensureChromium } from '../scripts/chromium.js'
 import { type Certificate, keptCertificate } from '../src/command/serve/certificate.js'
 import { serveFiles } from '../src/command/serve/files.js'
+import { libraryFolder } from '../src/signaling/files/library.js'
 import { createSignalingServer } from '../src/signaling/index.js'
 import { phoneLine } from './apps.js'
 import type { BenchArguments, CaseName } from './arguments.js'
-import { buildSmallApp, buildStarter } from './first-visit-apps.js'
+import { buildSmallApp, buildStarter, writeOneFile } from './first-visit-apps.js'
 import { type Arrival, arrive, type Goal, type Phone, type Story } from './first-visitor.js'
 import { hocuspocusVersion } from './hocuspocus.js'
 import type { Part, Row } from './result.js'
@@ -42,6 +43,8 @@ interface Host {
   readonly dist: string
   /** If true, the host sends no brotli. */
   readonly isGzip?: boolean
+  /** Set if the page imports `comity.js`. `named`: its answer names the first chunk, as that of `comity serve` does. */
+  readonly library?: 'named' | 'unnamed'
   /** The address of a server that is not Comity's. */
   readonly server?: string
 }
@@ -83,6 +86,9 @@ export const setups: readonly Setup[] = [
     ['roomsOf', 'first-list', 0.85],
     ['plain starter', 'starter'],
   ),
+  { group: 'file', label: 'Vite build', app: 'first-sample', bytes: 2_000 },
+  { group: 'file', label: 'HTML file from comity serve', app: 'file', bytes: 2_000 },
+  { group: 'file', label: 'HTML file from another host', app: 'hosted-file', bytes: 2_000 },
   ...beside('known', ', another room', { knows: 'app' }, ['store', 'first-store']),
   ...beside('known', ', a return', { knows: 'room' }, ['store', 'first-store', 0.75]),
   ...beside('known', ', a return to 2 MB', { knows: 'room', bytes: 2_000_000 }, ['store', 'first-store', 1]),
@@ -111,6 +117,13 @@ export async function benchFirstVisit(
     const hocuspocus = await (await hocuspocusSide(folder, data())).start()
     closers.push(hocuspocus.stop)
     const serve = async (app: string): Promise<string> => {
+      if (app.endsWith('file')) {
+        const host = {
+          dist: await writeOneFile(data(), 'first-sample'),
+          library: app === 'file' ? 'named' : 'unnamed',
+        } as const
+        return publish(host, certificate, data(), closers)
+      }
       const packages = app.includes('hocuspocus') ? hocuspocusFolder(folder) : undefined
       const dist = await (app === 'starter'
         ? buildStarter(data())
@@ -190,7 +203,7 @@ export async function publish(
   directory: string,
   closers: Closers,
 ): Promise<string> {
-  const serve = await serveFiles(setup.dist)
+  const serve = await serveFiles(setup.dist, setup.library === 'named' ? { signalPath: '/signal' } : {})
   const server = createServer((request, response) => {
     if (setup.isGzip) request.headers['accept-encoding'] = 'gzip'
     serve(request, response)
@@ -200,8 +213,10 @@ export async function publish(
   closers.push(() => server.close().closeAllConnections())
   closers.push(() => signaling.close())
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
-  const scripts = setup.isGzip ? [] : readdirSync(join(setup.dist, 'assets')).map((file) => `assets/${file}`)
-  for (const path of scripts.filter((path) => statSync(join(setup.dist, path)).size >= 1_024)) {
+  const [folder, base] = setup.library ? [libraryFolder(), 'signal'] : [join(setup.dist, 'assets'), 'assets']
+  const scripts = setup.isGzip ? [] : readdirSync(folder).filter((file) => !file.endsWith('.txt'))
+  for (const file of scripts.filter((file) => statSync(join(folder, file)).size >= 1_024)) {
+    const path = `${base}/${file}`
     const ask = () => fetch(url + path, { method: 'HEAD', headers: { 'accept-encoding': 'br' } })
     await until(`brotli for ${path}`, async () => (await ask()).headers.get('content-encoding'), patience)
   }

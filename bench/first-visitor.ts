@@ -13,7 +13,7 @@ const text = 'Ship it on Friday'
 const loopback = { bitsPerSecond: 1e9, roundTrip: 0 }
 
 export interface Story {
-  /** The name of a file in `apps`, or `starter`. */
+  /** The name of a file in `apps`, or `starter`. `file` and `hosted-file` are `first-sample` without a bundler. */
   readonly app: string
   /** The room's other content. */
   readonly bytes: number
@@ -34,7 +34,7 @@ export type Arrival = Partial<Record<Goal, { readonly ms: number; readonly bytes
 /** `slowdown`: how many times slower the page's thread runs. Without it the time is virtual. */
 export type Phone = LineOptions & { readonly slowdown?: number }
 
-const asksName = ({ app }: Story): boolean => app === 'starter' || app === 'first-sample'
+const asksName = ({ app }: Story): boolean => ['starter', 'first-sample', 'file', 'hosted-file'].includes(app)
 
 /** Makes a room at the app of that address, and visits it. */
 export async function arrive(browser: Browser, url: string, story: Story, phone: Phone): Promise<Arrival> {

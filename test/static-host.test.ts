@@ -5,6 +5,7 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { expect, it, onTestFinished } from 'vitest'
+import { buildPackage } from '../scripts/built-library.js'
 import { findNginx } from '../scripts/nginx.js'
 import { freePort } from '../scripts/port.js'
 import { root } from '../scripts/tree.js'
@@ -49,7 +50,7 @@ it.for(servers)("$program opens an app's routes, and passes signaling on", async
   host.write('app/assets/main.js', 'start()')
   host.write('app/help/index.html', 'Help')
   const sample = (manual.split(`\`\`\`${server.language}\n`)[1]?.split('```')[0] ?? '')
-    .replace('127.0.0.1:4444', new URL(signaling.url).host)
+    .replaceAll('127.0.0.1:4444', new URL(signaling.url).host)
     .replace('/var/www/app', join(host.folder, 'app'))
   const port = await freePort()
   host.write('settings', server.file(sample, port))
@@ -62,4 +63,6 @@ it.for(servers)("$program opens an app's routes, and passes signaling on", async
   await expectRoutes(origin)
   expect((await navigate(`${origin}/help/`)).body).toBe('Help')
   expect((await navigate(`${origin}/signal`)).status).toBe(426)
+  await buildPackage()
+  expect(await (await fetch(`${origin}/signal/comity.js`)).text()).toContain('openRoom')
 })

@@ -65,8 +65,8 @@ it('[X5] a copy outlives a kill of the unit, and the flags serve it within their
   await expect(put(storage, copyOf('other'))).rejects.toThrow('copies=1')
 })
 
-it('each recipe for a proxy passes on /signal alone, and so not /metrics', () => {
+it('each recipe for a proxy passes on only /signal and what is below it, and so not /metrics', () => {
   const page = readFileSync(join(root, 'docs/servers/signaling-server.md'), 'utf8')
   const paths = [...page.matchAll(/(?:reverse_proxy|^location) (\S+)/gm)].map(([, path]) => path)
-  expect(new Set(paths)).toEqual(new Set(['/signal']))
+  expect(new Set(paths)).toEqual(new Set(['/signal', '/signal/*']))
 })

@@ -134,6 +134,30 @@ it("[R4] README's sample shows an invited person the text before the later chunk
   await expect(ann.getByLabel('Findings')).toHaveValue('Rust')
 })
 
+it('comity serve names the first chunk with the page, and a second visit downloads no script again', async () => {
+  const links = async (page: string) => (await fetch(served + page)).headers.get('link')
+  expect(await links('')).toMatch(/^<\/signal\/comity-first-[\w-]+\.js>; rel=modulepreload$/)
+  expect(await links('blank.html')).toBeNull()
+  // An import of its own would cost a further round trip.
+  const first = /comity-first-[^>]+/.exec((await links('')) ?? '')?.[0]
+  expect(project.read(`${folder}/${first}`).match(/(from|import)"\.\/[^"]*/g)).toBeNull()
+
+  const ann = await annTypes(served)
+  const scripts = () =>
+    ann.evaluate(() =>
+      (performance.getEntriesByType('resource') as PerformanceResourceTiming[])
+        .filter(({ name }) => name.endsWith('.js'))
+        .map(({ name, transferSize, decodedBodySize }) => ({ name, transferSize, decodedBodySize })),
+    )
+  const firsts = (await scripts()).filter(({ name }) => name.includes('comity-first-'))
+  expect(firsts.map((one) => one.transferSize > 0 && one.transferSize < one.decodedBodySize / 2)).toEqual([true])
+  await ann.reload()
+  await expect(statusOf(ann)).toHaveText('Saved')
+  const asked = (await scripts()).filter(({ transferSize }) => transferSize > 0)
+  // The size of an answer without a body, by the standard.
+  expect(asked).toMatchObject([{ name: `${served}signal/comity.js`, transferSize: 300 }])
+})
+
 it('a copy of the folder works in a subfolder under a strict policy, without a violation', async () => {
   const { url, reports } = await staticHost("default-src 'self'; script-src 'self'", './lib/comity.js')
   for (const page of await share(url))
@@ -148,6 +172,7 @@ it('a page loads the files from another origin, also with Trusted Types, if its 
     `${served}signal/comity.js`,
   )
   const page = await (await newBrowser()).newPage()
+  // The sample sets `innerHTML`, which that policy forbids.
   await page.route('**/main.js', (route) => route.fulfill({ contentType: 'text/javascript', body: '' }))
   await page.goto(url)
   const held = `import('${served}signal/comity.js').then(async ({ openRoom }) =>

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { chromiumArgs } from '../../scripts/chromium.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
 import { testChromium } from '../chromium.js'
-import { isInHistory, previousRelease } from '../released/builds.js'
+import { isInHistory, previousRelease, type Release } from '../released/builds.js'
 import { type Imports, importMapsOf } from '../released/import-maps.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
@@ -40,11 +40,17 @@ const programs: Readonly<Record<string, string>> = {
     return word.current`,
 }
 
+/** A manual with only one map has it for all programs. */
+function mapsByProgram(release: Release | null): Map<string, Imports> {
+  const given = importMapsOf(release)
+  return given.size > 1 ? given : new Map(Object.keys(programs).map((name) => [name, given.get('comity') ?? {}]))
+}
+
 /** Manuals mostly agree, so each different map is tested once. */
 const maps = new Map<string, { name: string; imports: Imports; manuals: string[] }>()
 for (const release of [...[previousRelease].filter(isInHistory), null])
-  for (const [name, imports] of importMapsOf(release)) {
-    const key = JSON.stringify(imports)
+  for (const [name, imports] of mapsByProgram(release)) {
+    const key = JSON.stringify([name, imports])
     maps.set(key, { name, imports, manuals: [...(maps.get(key)?.manuals ?? []), release ?? 'today'] })
   }
 
@@ -65,7 +71,7 @@ afterAll(async () => {
 })
 
 it("each map of today's manual has a program here", () => {
-  expect([...importMapsOf(null).keys()].sort()).toEqual(Object.keys(programs).sort())
+  expect([...mapsByProgram(null).keys()].sort()).toEqual(Object.keys(programs).sort())
 })
 
 describe.each([...maps.values()])('the map with $name of $manuals', ({ name, imports }) => {

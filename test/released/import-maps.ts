@@ -11,8 +11,8 @@ export type Imports = Readonly<Record<string, string>>
 const entry = /"([^"]+)": "(\.\/node_modules\/[^"]*)"/g
 
 /**
- * The manual has one map in a block of code, and sentences that each add some entries to it. Returns that map under
- * the name `comity`, and each extended map under the first specifier of its sentence. Null stands for today's manual.
+ * A manual has one map in a block of code, and may have sentences that each add some entries to it. Returns that map
+ * under the name `comity`, and each extended map under the first specifier of its sentence. Null stands for today's manual.
  */
 export function importMapsOf(release: Release | null): Map<string, Imports> {
   const lines = manualOf(release).split('\n')

@@ -5,6 +5,7 @@ import { type IncomingMessage, type RequestListener, type ServerResponse, STATUS
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { CompressedSender } from '../../signaling/files/compressed.js'
 import { ContentTags } from '../../signaling/files/tags.js'
+import { preloadsOf } from './preloads.js'
 import { send } from './send.js'
 
 /**
@@ -19,12 +20,21 @@ const packedTypes = {
 }
 const encodings = { '.br': 'br', '.gz': 'gzip' }
 
+export interface FileOptions {
+  /** The path of the signaling server, which has the library's files. */
+  readonly signalPath?: string
+  /** The most files that are compressed at once. */
+  readonly gzipStreams?: number
+}
+
 /**
  * A path that ends with `/` means its `index.html`. A navigation to a path without a file gets the directory's own
- * `index.html`, for the routes of a single-page app. Everything else that is not served is a 404. `gzipStreams` is the most
- * files that are compressed at once.
+ * `index.html`, for the routes of a single-page app. Everything else that is not served is a 404.
  */
-export async function serveFiles(directory: string, gzipStreams?: number): Promise<RequestListener> {
+export async function serveFiles(
+  directory: string,
+  { signalPath, gzipStreams }: FileOptions = {},
+): Promise<RequestListener> {
   const compressed = new CompressedSender(gzipStreams)
   const tags = new ContentTags()
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -46,6 +56,8 @@ export async function serveFiles(directory: string, gzipStreams?: number): Promi
     response.setHeader('cache-control', 'no-cache').setHeader('x-content-type-options', 'nosniff')
     const file = join(directory, decodeURIComponent(encoded))
     const tag = await tags.get(file, stats)
+    const link = signalPath && (await preloadsOf(file, stats, signalPath))
+    if (link) response.setHeader('link', link)
     if (await compressed.send(request, response, file, stats, tag)) return
     nameEncoding(response, encoded)
     response.setHeader('etag', `"${tag}"`)

@@ -232,7 +232,7 @@ describe('compression', () => {
   it('sends plain files while all compressors serve stalled clients, and compresses again when those have gone', async () => {
     // Noise does not shrink, so it fills the buffers of a socket.
     writeFileSync(at('app/noise.wasm'), randomBytes(16_000_000))
-    const files = createServer(await serveFiles(at('app'), 1))
+    const files = createServer(await serveFiles(at('app'), { gzipStreams: 1 }))
     onTestFinished(() => files.close().closeAllConnections())
     await once(files.listen(0, '127.0.0.1'), 'listening')
     const url = `http://127.0.0.1:${(files.address() as AddressInfo).port}`

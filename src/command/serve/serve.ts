@@ -25,6 +25,7 @@ const flags = { http: { type: 'boolean' }, cert: { type: 'string' }, key: { type
 const help = `comity serve DIRECTORY [options]
 
 Serves the files of DIRECTORY and a signaling server with mailboxes at /signal, over https on one port.
+A page without a bundler imports /signal/comity.js.
 A navigation to a path without a file gets index.html, and plain http is redirected.
 Prints the address and its QR code. Needs the packages selfsigned and qr, except with --http.
 GET /healthz tells that it runs. GET /metrics answers only on loopback.
@@ -65,7 +66,7 @@ export async function serve(args: readonly string[]): Promise<void> {
     'the TURN secret': given['turn-secret-file'] ?? readEnvironment()['TURN_SECRET_FILE'],
   })
   if (!existsSync(join(directory, 'index.html'))) warn(`${directory} has no index.html, so the address shows no page`)
-  const onRequest = await serveFiles(directory)
+  const onRequest = await serveFiles(directory, { signalPath: options.path ?? '/signal' })
   if (given.http) {
     const { url } = await runServer(options, { https: createHttp(), onRequest })
     process.stdout.write(`http://${new URL(url).host}/\n\n${plainNotice}${describeMailbox(options)}\n`)
