@@ -138,7 +138,7 @@ describe('the tarball', () => {
 
   it('has modules whose characters have the lines and columns of the sources', () => {
     const bundled =
-      /^dist\/worker\.js$|worker-source\.js$|\/(simple-peer|sha256|fflate|diff|send|earlier-versions)\.js$/
+      /^dist\/(worker\.js$|browser\/)|worker-source\.js$|\/(simple-peer|sha256|fflate|diff|send|earlier-versions)\.js$/
     const moved = files.filter((file) => {
       if (!file.endsWith('.js') || bundled.test(file)) return false
       const source = readFileSync(
