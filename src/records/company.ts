@@ -1,7 +1,9 @@
 /** The room, once it is there: whether it is in reach, who is at which record, and the news between pages. */
 import type { AnyRoom } from '../app/any-room.js'
 import { observePeople } from '../app/people/people.js'
+import type { Lock } from '../client/locks/lock.js'
 import type { Clock, Timer } from '../shared/instant.js'
+import { Editors } from './editors.js'
 import { Listeners } from './listeners.js'
 import type { Colleague, RecordVersion } from './types.js'
 
@@ -11,7 +13,7 @@ const grace = 3_000
 /** All that passes through the room about a record, unless the option `live` is on. */
 export type News = {
   readonly key: string
-  /** Null if the record has changed to a version that the sender does not know. */
+  /** Null if the record has changed to a version that the sender does not know. Absent if it has not changed. */
   readonly version?: RecordVersion
   readonly isDeleted?: true
   readonly isDeclined?: true
@@ -24,6 +26,9 @@ export class Company {
   readonly heard: Listeners<[news: News, from: string]> = new Listeners()
   /** Begins the name of each lock, intent and channel. */
   readonly prefix: string
+  readonly editors: Editors
+  /** The locks of the records that have closed with a draft in this task, by key. */
+  readonly spareLocks = new Map<string, { readonly lock: Lock; readonly since: number }>()
   isLive = false
   isConnected = true
   readonly #clock: Clock
@@ -35,6 +40,8 @@ export class Company {
   constructor(kind: string, clock: Clock, signal: AbortSignal) {
     this.prefix = `comity:record/${kind}/`
     this.#clock = clock
+    this.editors = new Editors(this.prefix, clock, this.changed.tell)
+    this.heard.add(({ key }, from) => this.editors.free(key, this.userAt(from)), signal)
     this.#awaitRoom()
     signal.addEventListener('abort', () => this.#timer?.cancel())
   }
@@ -48,6 +55,7 @@ export class Company {
   enter(room: AnyRoom, signal: AbortSignal): void {
     this.#room = room
     if (!this.room) return
+    this.editors.watch(room, signal).catch(() => {})
     const view = room.locks.observe(this.prefix)
     const review = (): unknown => this.#room === room && this.#setLive(Boolean(this.room && view.current.isLive))
     view.subscribe(review, { signal })
@@ -60,11 +68,12 @@ export class Company {
 
   tellChanged(news: News): void {
     if (this.isLive) this.tell(news)
-    else this.#untold.set(news.key, news)
+    else if (news.version !== undefined || !this.#untold.has(news.key)) this.#untold.set(news.key, news)
   }
 
   /** A page that misses the news loads the record when the room is back. */
   tell(news: News, to?: string): void {
+    this.editors.free(news.key, this.room?.user)
     this.room
       ?.channel<News>(this.prefix)
       .send(news, to ? { to } : {})

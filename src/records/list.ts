@@ -1,5 +1,4 @@
 /** The editor and the viewers of each record. Its cost follows the open records and the drafts, and not the backend's size. */
-import type { AnyRoom } from '../app/any-room.js'
 import { type Observable, ObservableValue } from '../client/observable.js'
 import type { Company } from './company.js'
 import { stateOf } from './draft.js'
@@ -20,34 +19,18 @@ class ById extends Map<RecordId, RecordActivity> {
 
 export function observeList(company: Company, drafts: Drafts, signal: AbortSignal): Observable<RecordList> {
   const list = new ObservableValue<RecordList>(new ById())
-  /** The page that has the lock of each record. */
-  const holders = new Map<string, string>()
-  let watched: AnyRoom | undefined
-
-  async function watch(room: AnyRoom): Promise<void> {
-    watched = room
-    holders.clear()
-    const events = room.locks.watch(company.prefix)[Symbol.asyncIterator]()
-    signal.addEventListener('abort', () => void events.return?.())
-    for await (const { type, name, clientId } of { [Symbol.asyncIterator]: () => events }) {
-      const key = name.slice(company.prefix.length)
-      if (type === 'granted') holders.set(key, clientId)
-      else if (holders.get(key) === clientId) holders.delete(key)
-      update()
-    }
-  }
+  const { editors } = company
 
   function update(): void {
-    const { room, isConnected } = company
-    // The watch ends with the room, and the list then has no editors.
-    if (room && room !== watched) watch(room).catch(() => {})
     const viewers = company.viewers()
     const next = new ById()
     const hers = new Map(
       drafts.areClosed ? [] : drafts.keys().map((key) => [isNewKey(key) ? newId : key, drafts.get(key)]),
     )
-    for (const key of new Set([...holders.keys(), ...viewers.keys(), ...hers.keys()])) {
-      const user = isConnected ? company.userAt(holders.get(key)) : undefined
+    for (const key of new Set([...editors.keys(), ...viewers.keys(), ...hers.keys()])) {
+      const user = company.isConnected
+        ? (editors.markOf(key)?.user ?? company.userAt(editors.holderOf(key)))
+        : undefined
       const draft = hers.get(key)
       const activity = {
         editor: user ? company.personOf(user) : null,

@@ -246,7 +246,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
     const { signal } = this.#keyed
     const listener = { changed: (): unknown => signal.aborted || this.#show(), passed: () => this.#passed() }
     this.#key = key
-    this.#turn = new Turn(key, company, surroundings.clock, listener, signal)
+    this.#turn = new Turn(key, company, surroundings.clock, { ...listener, hasDraft: () => this.#hasDraft }, signal)
     if (this.#isNew && !keyed) void newDrafts.claim(key, signal)
     if (this.#login) drafts.noteShown(key, signal)
   }

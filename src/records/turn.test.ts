@@ -31,7 +31,8 @@ it.each(['discard', 'close', 'undo', 'closed tab', 'crash'] as const)('releases 
   if (how === 'discard' || how === 'close') ann.record[how]()
   else if (how === 'undo') ann.type({ phone: '111' })
   else ann.end(how === 'crash' ? 'crash' : 'close')
-  await until(() => ben.record.current.mayEdit)
+  const seconds = Math.round((await until(() => ben.record.current.mayEdit)) / 1_000)
+  if (how !== 'crash') expect(seconds).toBe(how === 'closed tab' ? 10 : 0)
   const isKept = how !== 'discard' && how !== 'undo'
   expect([ann.texts.size, ann.form.values['phone']]).toEqual(isKept ? [1, '222'] : [0, '111'])
 })

@@ -5,6 +5,7 @@ import type { LockObservation } from '../client/locks/observation.js'
 import type { LockOptions } from '../client/locks/options.js'
 import type { Clock, Timer } from '../shared/instant.js'
 import type { Company } from './company.js'
+import { holdUntil, letGo } from './holds.js'
 import type { Colleague, RecordEditor } from './types.js'
 
 /** The lock passes to the first asker after this long without an answer, ms. */
@@ -18,6 +19,13 @@ interface Listener {
   changed(): void
   /** The lock has come to this page or has left another one, so the record may have changed. */
   passed(): void
+  hasDraft(): boolean
+}
+
+interface Request {
+  readonly end: AbortController
+  /** Only an ask has one: a second lock that it waits for, and that this page holds until the record is free. */
+  readonly gate: AbortController | undefined
 }
 
 export class Turn {
@@ -29,11 +37,17 @@ export class Turn {
   /** The last view that was live. */
   #view: LockObservation | undefined
   #lock: Lock | undefined
-  #request: { readonly end: AbortController; readonly isAsk: boolean } | undefined
+  #request: Request | undefined
+  /** When she began under this lock or request: ms of wall time. */
+  #since = 0
+  /** Ends the mark, which tells the room that she has a draft. */
+  #mark: AbortController | undefined
+  /** `#other` at the last review. */
+  #lastOther: string | undefined
   /** True from her change until she is done or a colleague has the lock. The page then takes a free lock. */
   #isWanted = false
   #pause: Timer | undefined
-  #patience: { readonly holder: string; readonly timer: Timer } | undefined
+  #patience: { readonly user: string; readonly timer: Timer } | undefined
 
   constructor(key: string, company: Company, clock: Clock, listener: Listener, signal: AbortSignal) {
     this.#key = key
@@ -47,19 +61,14 @@ export class Turn {
       this.notice = 'declined'
       listener.changed()
     }, signal)
-    signal.addEventListener('abort', () => this.release())
+    signal.addEventListener('abort', () => this.#close())
   }
 
   /** Call it once for each room. */
   enter(room: AnyRoom, signal: AbortSignal): void {
     this.#view = undefined
     const follow = (view: LockObservation): void => {
-      const before = this.holder
       if (view.isLive) this.#view = view
-      if (before && before !== this.holder) {
-        this.notice = null
-        this.#listener.passed()
-      }
       this.#review()
     }
     room.locks.observe(this.#company.prefix + this.#key).subscribe(follow, { signal })
@@ -70,20 +79,26 @@ export class Turn {
   }
 
   get isAsking(): boolean {
-    return Boolean(this.#request?.isAsk)
+    return Boolean(this.#request?.gate)
   }
 
-  /** The other page that has the lock. */
+  /** The other page that has the lock, or a colleague's page that has just gone with a draft. */
   get holder(): string | undefined {
-    const { room, isConnected } = this.#company
-    const holder = room && isConnected ? this.#view?.holder : undefined
-    return holder && holder !== room?.peerId ? holder : undefined
+    return this.#company.isConnected ? this.#other : undefined
+  }
+
+  get #other(): string | undefined {
+    const { room, editors } = this.#company
+    const mark = editors.markOf(this.#key)
+    const holder = this.#view?.holder ?? (mark?.user === room?.user ? undefined : mark?.peerId)
+    return room && holder !== room.peerId ? holder : undefined
   }
 
   get editor(): RecordEditor | null {
-    const user = this.holder && this.#view?.user
+    const mark = this.#company.editors.markOf(this.#key)
+    const user = this.holder && (this.#view?.user ?? mark?.user)
     if (!user) return null
-    const since = Number(Object(this.#view?.attributes).since)
+    const since = mark?.user === user ? mark.since : Number(Object(this.#view?.attributes).since)
     return { ...this.#company.personOf(user), isSelf: user === this.#company.room?.user, since }
   }
 
@@ -99,7 +114,7 @@ export class Turn {
   }
 
   ask(): void {
-    if (this.holder && !this.isAsking) this.#acquire({}, true)
+    if (this.holder && !this.isAsking) this.#acquire({}, new AbortController())
   }
 
   withdraw(): void {
@@ -118,46 +133,92 @@ export class Turn {
   }
 
   release(): void {
+    // The other pages may still keep the record for her, after a page load.
+    if (this.#isWanted && !this.#lock) this.#company.tellChanged({ key: this.#key })
     const lock = this.#lock
     this.#lock = undefined
     this.#isWanted = false
     this.#endRequest()
-    // A lock that the room does not hear of ends with its lease.
-    lock?.release().catch(() => {})
+    this.#markDraft()
+    letGo(lock)
     this.#review()
   }
 
-  #review(): void {
-    const { room, isLive } = this.#company
-    if (this.editor?.isSelf === false && !this.#lock) this.#isWanted = false
-    const isFree = isLive && this.#view && !this.#view.holder
-    if (this.#isWanted && isFree && !this.#lock && !this.#request && !this.#pause) this.#acquire({ ifAvailable: true })
+  /** With a draft, a form that replaces this one in the same task gets the lock. */
+  #close(): void {
+    const { spareLocks, changed } = this.#company
+    const spare = this.#lock && this.#listener.hasDraft() && { lock: this.#lock, since: this.#since }
+    this.#isWanted = false
+    if (spare) this.#lock = undefined
+    this.release()
+    if (!spare) return
+    spareLocks.set(this.#key, spare)
+    this.#clock.after(0, () => spareLocks.get(this.#key) === spare && spareLocks.delete(this.#key) && letGo(spare.lock))
+    changed.tell()
+  }
 
-    // Each holder gets the whole time to answer, and only while the room can tell her of the request.
-    const awaited = isLive && this.isAsking && this.#view?.waiters[0] === room?.peerId ? this.holder : undefined
-    if (awaited !== this.#patience?.holder) {
+  #review(): void {
+    const { room, isLive, editors, spareLocks } = this.#company
+    const before = this.#lastOther
+    this.#lastOther = this.#other
+    if (before && before !== this.#lastOther) {
+      this.notice = null
+      this.#listener.passed()
+    }
+    const spare = this.#isWanted && spareLocks.get(this.#key)
+    if (spare) {
+      spareLocks.delete(this.#key)
+      this.#endRequest()
+      this.#since = spare.since
+      this.#hold(spare.lock)
+    }
+    if (this.editor?.isSelf === false && !this.#lock) this.#isWanted = false
+    const isFree = isLive && editors.isLoaded && this.#view && !this.#view.holder && !this.holder
+    // Only her next page passes the asks that wait at their gates.
+    const mayTake = isFree && (!this.#view?.waiters[0] || editors.awaits(this.#key, room?.user))
+    if (this.#isWanted && mayTake && !this.#lock && !this.#request && !this.#pause)
+      this.#acquire({ ifAvailable: true, priority: 1_000 })
+    const isNext = this.isAsking && this.#view?.waiters[0] === room?.peerId
+    if (isNext && isFree) this.#request?.gate?.abort()
+    this.#markDraft()
+
+    // Each person gets the whole time to answer, and only while the room is in reach.
+    const awaited = isNext ? this.editor?.user : undefined
+    if (awaited !== this.#patience?.user) {
       this.#patience?.timer.cancel()
-      this.#patience = awaited
-        ? { holder: awaited, timer: this.#clock.after(askFor, () => this.takeOver()) }
-        : undefined
+      this.#patience = awaited ? { user: awaited, timer: this.#clock.after(askFor, () => this.takeOver()) } : undefined
     }
     this.#listener.changed()
   }
 
+  #markDraft(): void {
+    const { room, editors } = this.#company
+    if (!room || !this.#listener.hasDraft() || !(this.#lock || (this.#request && !this.isAsking)))
+      this.#mark = void this.#mark?.abort()
+    else if (!this.#mark) {
+      this.#mark = new AbortController()
+      editors.mark({ key: this.#key, peerId: room.peerId, user: room.user, since: this.#since }, this.#mark.signal)
+    }
+  }
+
   #endRequest(): void {
     this.#request?.end.abort()
+    this.#request?.gate?.abort()
     this.#request = undefined
   }
 
-  #acquire(options: LockOptions, isAsk = false): void {
-    const { room, prefix } = this.#company
+  #acquire(options: LockOptions, gate?: AbortController): void {
+    const { room, prefix, editors } = this.#company
     if (!room) return
     this.#endRequest()
-    const request = { end: new AbortController(), isAsk }
-    const attributes = { since: this.#clock.now().wall }
+    const request = { end: new AbortController(), gate }
+    const mark = editors.markOf(this.#key)
+    this.#since = mark?.user === room.user ? mark.since : this.#clock.now().wall
+    const name = prefix + this.#key
+    const terms = { ...options, attributes: { since: this.#since }, signal: request.end.signal }
     const settle = (lock: Lock | null): void => {
-      if (this.#request !== request) return void lock?.release().catch(() => {})
-      this.#request = undefined
+      if (this.#request !== request) return void letGo(lock)
+      this.#endRequest()
       if (lock) this.#hold(lock)
       else
         this.#pause = this.#clock.after(againAfter, () => {
@@ -168,9 +229,20 @@ export class Turn {
     }
     this.#request = request
     this.notice = null
-    room.locks
-      .acquire(prefix + this.#key, { ...options, attributes, signal: request.end.signal })
-      .then(settle, () => settle(null))
+    // The mark goes first, so that no page sees her lock without it.
+    this.#markDraft()
+    if (gate) {
+      const names = [name, `comity:ask/${room.peerId}/${name}`] as const
+      holdUntil(room, names[1], gate.signal)
+      room.locks
+        .requestAll(names, terms, ([lock, passed]) => {
+          letGo(passed)
+          settle(lock)
+          // The end of this callback would release the lock.
+          return new Promise(() => {})
+        })
+        .catch(() => settle(null))
+    } else room.locks.acquire(name, terms).then(settle, () => settle(null))
     this.#review()
   }
 

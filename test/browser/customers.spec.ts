@@ -176,11 +176,36 @@ test.describe('the lock', () => {
     await isStored({ name: 'By Ben', phone: '111' })
   })
 
-  test('a closed tab frees the lock, and its draft is in the next tab', onlyInAll, async () => {
+  test('it outlasts her page loads while Ben asks, and his form stays locked', async () => {
+    await annEdits()
+    await ben.press('Ask to edit')
+    await says(ann, 'Ben asks')
+    const changes = await ben.page.evaluateHandle(() => {
+      const banner = document.querySelector('[data-comity-banner]') as Element
+      const look = () =>
+        `${(banner.shadowRoot ?? banner).textContent} ${document.querySelectorAll('form :disabled').length}`
+      const seen = new Set([look()])
+      for (const root of [document, banner.shadowRoot ?? banner])
+        new MutationObserver(() => seen.add(look())).observe(root, { subtree: true, childList: true, attributes: true })
+      return seen
+    })
+    for (let count = 0; count < 2; count++) {
+      await ann.page.reload()
+      await says(ann, 'Ben asks')
+    }
+    expect(await changes.evaluate((seen) => [...seen])).toEqual([expect.stringMatching(/Ann.* [1-9]\d*$/s)])
+    await ann.press('Save')
+    await saves(ben, 'Name', 'By Ben')
+    await isStored({ name: 'By Ben', phone: '111' })
+  })
+
+  test('a closed tab frees the lock after 10 s, and its draft is in the next tab', onlyInAll, async () => {
     await ann.openList()
     const tab = await ann.newTab()
     await annEdits('react', tab)
     await tab.page.close({ runBeforeUnload: true })
+    await expect(ann.row(id)).toContainText('Your draft')
+    await says(ben, 'Ann is editing')
     await saves(ben, 'Name', 'By Ben')
     await ann.open(id)
     await expect(ann.field('Phone')).toHaveValue('111')
