@@ -22,22 +22,21 @@ export interface Mark {
 export class Editors {
   /** False until the watch has told what was held at its begin, which is later than a view of a lock is live. */
   isLoaded = false
-  readonly #prefix: string
+  /** The page that has the lock of each record. */
+  readonly holders = new Map<string, string>()
   /** Begins the names of both the locks and the marks, so that one watch has their events in order. */
   readonly #stem: string
   readonly #clock: Clock
   readonly #changed: () => void
-  readonly #holders = new Map<string, string>()
   /** Each hold of a mark, by any page. */
-  readonly #marks: (LockEvent & { readonly mark: Mark })[] = []
+  readonly #marks: { readonly name: string; readonly clientId: string; readonly mark: Mark }[] = []
   /** The mark of each holder, and of each page that has just gone. Undefined: this page knows that there is none. */
   readonly #known = new Map<string, Mark | undefined>()
   /** Ends the wait for her next page. */
-  readonly #waits = new Map<string, AbortController>()
+  readonly #waits = new Map<string, () => void>()
   #room: AnyRoom | undefined
 
   constructor(prefix: string, clock: Clock, changed: () => void) {
-    this.#prefix = prefix
     this.#stem = prefix.slice(0, -1)
     this.#clock = clock
     this.#changed = changed
@@ -48,7 +47,7 @@ export class Editors {
     const events = room.locks.watch(this.#stem)[Symbol.asyncIterator]()
     const forget = (): void => {
       for (const key of this.#waits.keys()) this.#settle(key)
-      this.#holders.clear()
+      this.holders.clear()
       this.#known.clear()
       this.#marks.length = 0
     }
@@ -76,11 +75,7 @@ export class Editors {
 
   /** The records that may have an editor. */
   keys(): string[] {
-    return [...this.#holders.keys(), ...this.#waits.keys(), ...this.#marks.map(({ mark }) => mark.key)]
-  }
-
-  holderOf(key: string): string | undefined {
-    return this.#holders.get(key)
+    return [...this.holders.keys(), ...this.#waits.keys(), ...this.#marks.map(({ mark }) => mark.key)]
   }
 
   /** A page that has come after hers had gone believes the pages that have seen it go. */
@@ -90,7 +85,7 @@ export class Editors {
 
   /** True while some page waits for the next page of that user. */
   awaits(key: string, user: string | undefined): boolean {
-    return !this.#holders.has(key) && this.#marks.some(({ mark }) => mark.key === key && mark.user === user)
+    return !this.holders.has(key) && this.#marks.some(({ mark }) => mark.key === key && mark.user === user)
   }
 
   /** Holds that mark until `signal` aborts. */
@@ -100,24 +95,23 @@ export class Editors {
 
   /** A page of that user has news of the record, so she is done with it. */
   free(key: string, user: string | undefined): void {
-    if (!user || this.#holders.has(key) || this.markOf(key)?.user !== user) return
+    if (!user || this.holders.has(key) || this.markOf(key)?.user !== user) return
     this.#settle(key)
     this.#changed()
   }
 
-  #follow(event: LockEvent): void {
-    const { name, clientId, type, reason } = event
+  #follow({ name, clientId, type, reason }: LockEvent): void {
     const rest = name.slice(this.#stem.length)
-    if (rest.startsWith('{')) {
+    if (rest[0] === '{') {
       const at = this.#marks.findIndex((one) => one.name === name && one.clientId === clientId)
       if (type !== 'granted') return void (at < 0 || this.#marks.splice(at, 1))
       const mark: Mark = JSON.parse(rest)
-      this.#marks.push({ ...event, mark })
-      if (this.#holders.get(mark.key) === clientId) this.#grant(mark.key, clientId)
-    } else if (name.startsWith(this.#prefix)) {
+      this.#marks.push({ name, clientId, mark })
+      if (this.holders.get(mark.key) === clientId) this.#grant(mark.key, clientId)
+    } else if (rest[0] === '/') {
       const key = rest.slice(1)
       if (type === 'granted') this.#grant(key, clientId)
-      else if (this.#holders.delete(key)) this.#keep(key, reason === 'left' ? this.#known.get(key) : undefined)
+      else if (this.holders.delete(key)) this.#keep(key, reason === 'left' ? this.#known.get(key) : undefined)
     }
   }
 
@@ -125,7 +119,7 @@ export class Editors {
     const before = this.#known.get(key)
     const { mark } =
       this.#marks.find(({ clientId, mark }) => mark.key === key && clientId === peerId && mark.peerId === peerId) ?? {}
-    this.#holders.set(key, peerId)
+    this.holders.set(key, peerId)
     // Her next page can be too early to learn since when she edits.
     this.#settle(key, mark && before?.user === mark.user ? { ...mark, since: before.since } : mark)
   }
@@ -136,13 +130,15 @@ export class Editors {
     if (!mark) return
     const end = new AbortController()
     const timer = this.#clock.after(keepFor, () => this.free(key, mark.user))
-    end.signal.addEventListener('abort', () => timer.cancel())
-    this.#waits.set(key, end)
+    this.#waits.set(key, () => {
+      timer.cancel()
+      end.abort()
+    })
     this.mark(mark, end.signal, { maxHold: keepFor })
   }
 
   #settle(key: string, mark?: Mark): void {
-    this.#waits.get(key)?.abort()
+    this.#waits.get(key)?.()
     this.#waits.delete(key)
     this.#known.set(key, mark)
   }

@@ -29,7 +29,7 @@ export function observeList(company: Company, drafts: Drafts, signal: AbortSigna
     )
     for (const key of new Set([...editors.keys(), ...viewers.keys(), ...hers.keys()])) {
       const user = company.isConnected
-        ? (editors.markOf(key)?.user ?? company.userAt(editors.holderOf(key)))
+        ? (editors.markOf(key)?.user ?? company.userAt(editors.holders.get(key)))
         : undefined
       const draft = hers.get(key)
       const activity = {

@@ -215,7 +215,7 @@ export class Turn {
     const mark = editors.markOf(this.#key)
     this.#since = mark?.user === room.user ? mark.since : this.#clock.now().wall
     const name = prefix + this.#key
-    const terms = { ...options, attributes: { since: this.#since }, signal: request.end.signal }
+    const terms = { attributes: { since: this.#since }, signal: request.end.signal }
     const settle = (lock: Lock | null): void => {
       if (this.#request !== request) return void letGo(lock)
       this.#endRequest()
@@ -242,7 +242,7 @@ export class Turn {
           return new Promise(() => {})
         })
         .catch(() => settle(null))
-    } else room.locks.acquire(name, terms).then(settle, () => settle(null))
+    } else room.locks.acquire(name, { ...options, ...terms }).then(settle, () => settle(null))
     this.#review()
   }
 
