@@ -24,7 +24,8 @@ export interface Shown {
 
 export class PageBackend extends Backend {
   readonly shown: Map<string, Shown> = new Map()
-  beforeLoad: (id: string) => Promise<void> = async () => {}
+  /** Runs the request of each load. */
+  inTurn: <T>(id: string, load: () => Promise<T>) => Promise<T> = (_, load) => load()
   readonly #drafts: Drafts
   readonly #names = new Map<string, Names>()
   readonly #pages = new Map<string, Reading>()
@@ -68,8 +69,7 @@ export class PageBackend extends Backend {
   }
 
   async #load(id: string): Promise<Loaded | null> {
-    await this.beforeLoad(id)
-    const { page, address, isRedirect } = await ask(id, { cache: 'no-store' })
+    const { page, address, isRedirect } = await this.inTurn(id, () => ask(id, { cache: 'no-store' }))
     const shown = this.shown.get(id)
     // A deleted record redirects to a list, or to another record.
     if (isRedirect && withoutSlash(address) !== withoutSlash(id)) return null

@@ -34,7 +34,7 @@ export function startPages(url: string, openRoom: OpenRoom): void {
   const [backend, place] = [new PageBackend(drafts, surroundings.clock), placeOf(room)]
   const parts = joinParts(room, place, kind, {}, { backend, drafts, surroundings, signal })
   const posts = new Posts(parts, place)
-  backend.beforeLoad = (id): Promise<void> => posts.beforeLoad(id)
+  backend.inTurn = posts.inTurn.bind(posts)
 
   const list = observeList(parts.company, drafts, signal)
   const forms = new Map<HTMLFormElement, OpenForm>()
@@ -71,7 +71,7 @@ function followForms(forms: Map<HTMLFormElement, OpenForm>, isFirst: boolean, pa
   for (const [form, named] of marked) {
     if (forms.has(form)) continue
     const frame = plain(form).closest('turbo-frame[src]')?.getAttribute('src')
-    const id = named ? addressOf(named) : parts.posts.idAt(addressOf(frame ?? location.href))
+    const id = named ? addressOf(named) : parts.posts.idOf(form, addressOf(frame ?? location.href))
     const fault = faultOf(form, id, parts.backend.shown.has(id))
     if (fault) warnOnce(`Comity leaves the form at ${id} alone, since ${fault}.`)
     if (fault || isOfNewRecord(id)) continue

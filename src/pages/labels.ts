@@ -35,14 +35,14 @@ export function wordsOf(form: HTMLFormElement): Pick<BannerWords, 'field' | 'val
 
   return {
     field(label, name) {
-      const first = controlsOf(form).find((one) =>
-        isListKey(name) ? one.name.startsWith(startOf(name)) : one.name === name,
-      )
+      const isIt = (one: Control): boolean => (isListKey(name) ? one.name.startsWith(startOf(name)) : one.name === name)
+      const first = controlsOf(form).find((one) => one.type !== 'hidden' && isIt(one))
       if (!first || (!isListKey(name) && !isOfChooser(first))) return label
       const heading = first.closest('fieldset')?.querySelector('legend, h2')?.textContent
       return heading?.replace(/^\s+|[\s*:]+$/g, '') || label
     },
-    value: (_, value, name) => inWords(shown(value, name, false)),
+    value: (_, value, name) =>
+      isListKey(name) && rowsOf(value).length === 0 ? '(deleted)' : inWords(shown(value, name, false)),
   }
 }
 

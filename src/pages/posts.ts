@@ -1,10 +1,10 @@
 /** Follows this tab's last POST into the next page, and ends the drafts that a POST has saved. */
-import { keepText, readText } from '../app/storage.js'
+import { keepText, keysIn, readText } from '../app/storage.js'
 import type { Loaded } from '../records/backend.js'
 import type { Attempt, Draft } from '../records/draft.js'
 import type { Parts } from '../records/record.js'
 import { decode, encode } from '../records/values.js'
-import { addressOf, isLogin } from './address.js'
+import { addressOf, isLogin, targetOf } from './address.js'
 import { type Answer, settled } from './outcome.js'
 
 const key = 'comity:post'
@@ -55,9 +55,11 @@ export class Posts {
     return drafts.keys().filter((id) => postOf(drafts.get(id)))
   }
 
-  /** The address of the form that a page at this address shows. */
-  idAt(address: string): string {
-    return this.#last?.target === address ? this.#last.id : address
+  /** The address of a form in the page at `address`. Rails shows a refused form at its target, `/customers/7`. */
+  idOf(form: HTMLFormElement, address: string): string {
+    if (this.#last?.target === address) return this.#last.id
+    const from = document.referrer && addressOf(document.referrer)
+    return from.startsWith(`${address}/edit`) && targetOf(form, address).address === address ? from : address
   }
 
   /**
@@ -99,12 +101,13 @@ export class Posts {
   }
 
   /**
-   * A load waits for this. During a POST it would take the message that the app keeps for the next page, and before the
-   * drafts are there it would replace the values that the server has refused.
+   * Runs a load. During a POST it would take the message that the app keeps for the next page, and before the drafts are
+   * there its answer would settle none of them.
    */
-  async beforeLoad(id: string): Promise<void> {
+  async inTurn<T>(id: string, load: () => Promise<T>): Promise<T> {
     await this.#isOut
-    if (this.#last?.id === id && this.#last.isStored) await this.#place
+    const mayHaveDraft = keysIn('localStorage').some((one) => one.startsWith('comity:draft/') && one.endsWith(id))
+    return (await Promise.all([load(), mayHaveDraft && this.#place]))[0]
   }
 
   get #now(): number {

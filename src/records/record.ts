@@ -383,7 +383,7 @@ export class FormRecord extends ObservableValue<RecordState> implements OpenReco
   #followDraft(isOfOtherTab: boolean): void {
     this.#followLogin()
     const hadDraft = this.#hasDraft
-    this.#hasDraft = Boolean(this.#draft())
+    this.#hasDraft = !this.#parts.drafts.areClosed && Boolean(this.#parts.drafts.get(this.#key))
     if (this.#hasDraft && !hadDraft && !isOfOtherTab) this.#turn.want()
     if (hadDraft && !this.#hasDraft) {
       this.#form.settle(false)

@@ -45,6 +45,60 @@ story('the form for a new record is left alone', async ({ scene }) => {
   expect(app.stored(scene.id + 1)).toMatchObject({ name: 'Yew Tools', country: 'Spain' })
 })
 
+story(
+  'the admin’s own widgets work: Today, a filtered chooser, and the popups that add a choice',
+  async ({ scene }) => {
+    const [ann, ben] = await scene.annEdits()
+    const today = (person: Person) => person.page.getByText('Today', { exact: true }).first().click()
+    await today(ben)
+    await scene.shows(ben, {})
+
+    await today(ann)
+    for (const [field, name] of Object.entries({ country: 'Norway', tags: 'Wholesale' })) {
+      const [popup] = await Promise.all([ann.page.waitForEvent('popup'), ann.page.locator(`#add_id_${field}`).click()])
+      await popup.getByLabel('Name').fill(name)
+      await Promise.all([popup.waitForEvent('close'), popup.getByRole('button', { name: 'Save' }).click()])
+    }
+    const renewal = await ann.field('renewal').inputValue()
+    const hers = { phone: '555 111', renewal, country: 'Norway', tags: ['Retail', 'Wholesale'] }
+    expect(renewal).not.toBe(fresh.renewal)
+    await scene.shows(ann, hers)
+    await ann.page.reload()
+    await scene.shows(ann, hers)
+    await ann.page.locator('#id_tags_selected_input').pressSequentially('Whole')
+    await ann.save()
+    await scene.isSaved(ann, hers, 3)
+    // His page was rendered without these two choices.
+    await scene.shows(ben, hers)
+  },
+)
+
+story('a save in a popup, which does not redirect, ends its draft', async ({ scene }) => {
+  const ann = await scene.opens('ann')
+  await ann.enter({ country: 'Spain' })
+  for (const name of ['España', 'Spain']) {
+    const [popup] = await Promise.all([ann.page.waitForEvent('popup'), ann.page.locator('#change_id_country').click()])
+    await expect(popup.locator('[data-comity-banner]')).toBeAttached()
+    await popup.getByLabel('Name').fill(name)
+    await ann.hasDraft(name)
+    await Promise.all([popup.waitForEvent('close'), popup.getByRole('button', { name: 'Save', exact: true }).click()])
+    await scene.shows(ann, { country: name })
+  }
+  await ann.save()
+  await scene.isSaved(ann, { country: 'Spain' }, 3)
+})
+
+story('a form that she has opened from a filtered list is the same record', async ({ scene }) => {
+  const [ann, ben] = await Promise.all([scene.annTypes(), scene.enter('ben')])
+  await ben.visit(`${scene.path}?_changelist_filters=q%3DOak`)
+  await ben.reads('Ann is editing')
+  await ann.press('Discard mine')
+  await ben.enter({ name: 'By Ben' })
+  await ben.save()
+  await scene.isSaved(ben, { name: 'By Ben' })
+  await expect(ben.page).toHaveURL(/\?q=Oak$/)
+})
+
 story('the banner is in view inside the admin: locked, waiting, and with questions', async ({ scene }) => {
   const [ann, ben] = await scene.annEdits()
   await expect(ben.banner).toBeInViewport()
@@ -63,7 +117,8 @@ story('the banner is in view inside the admin: locked, waiting, and with questio
 
   scene.job({ notes: fresh.notes.replace('spring', 'winter'), tags: ['Retail', 'Online'], contacts: [sam] })
   await ann.line.leave()
-  for (const text of ['winter', 'Pat']) await expect(ann.question.filter({ hasText: text })).toBeVisible()
+  for (const text of ['winter', /Contacts.*\(deleted\).*Pat, 11/, /Tags.*Retail, Online.*Export/])
+    await expect(ann.question.filter({ hasText: text })).toBeVisible()
   await expect(ann.banner).toBeInViewport()
   await shoot(ann, 'questions')
   expect(scene.site.posts).toEqual([])
@@ -74,6 +129,7 @@ async function shoot({ page }: Person, name: string): Promise<void> {
   if (!folder) return
   for (const colorScheme of ['dark', 'light'] as const) {
     await page.emulateMedia({ colorScheme })
+    await expect(page.locator('[data-comity-bar] .dark')).toHaveCount(colorScheme === 'dark' ? 1 : 0)
     await page.screenshot({ path: join(folder, `django-${name}-${colorScheme}.png`), animations: 'disabled' })
   }
 }

@@ -53,14 +53,14 @@ export class DjangoApp implements App {
         'SELECT * FROM crm_customer WHERE id = ?',
         id,
       )
-      const tagIds = this.#query('SELECT tag_id FROM crm_customer_tags WHERE customer_id = ? ORDER BY tag_id', id)
+      const chosen = 'SELECT name FROM crm_tag WHERE id IN (SELECT tag_id FROM crm_customer_tags WHERE customer_id = ?)'
       return {
         ...plain,
-        country: countries[Number(country_id) - 1],
+        country: this.#query('SELECT name FROM crm_country WHERE id = ?', Number(country_id))[0]?.['name'],
         key_account: Boolean(key_account),
         notes: `${notes}`.replaceAll('\r\n', '\n'),
         contract: contract && readFileSync(join(this.#data, 'uploads', `${contract}`), 'utf8'),
-        tags: tagIds.map((row) => tags[Number(row['tag_id']) - 1]),
+        tags: this.#query(`${chosen} ORDER BY id`, id).map((row) => row['name']),
         contacts: this.#query('SELECT name, phone FROM crm_contact WHERE customer_id = ? ORDER BY id', id),
       } as unknown as Customer
     })
@@ -113,7 +113,8 @@ export class DjangoApp implements App {
 
   async chosenTags(page: Page): Promise<string[]> {
     const shown = await page.locator('#id_tags_to option').allTextContents()
-    return shown.sort((one, other) => tags.indexOf(one) - tags.indexOf(other))
+    const placeOf = (name: string): number => [...tags, name].indexOf(name)
+    return shown.sort((one, other) => placeOf(one) - placeOf(other))
   }
 
   async chooseTags(page: Page, names: readonly string[]): Promise<void> {

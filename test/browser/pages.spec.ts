@@ -1,7 +1,7 @@
 /** Forms that post, in an app with the habits of Rails: classic, with Turbo, and with htmx. */
 import { test } from './kit.js'
-import { pat, sam } from './pages-app.js'
-import { expect } from './pages-person.js'
+import { fresh, pat, sam } from './pages-app.js'
+import { expect, type Person } from './pages-person.js'
 import { RailsApp } from './pages-rails.js'
 import { secret, storiesOn } from './pages-scene.js'
 import { commonStories } from './pages-stories.js'
@@ -31,7 +31,104 @@ test.describe('classic posts', () => {
     await ann.save()
     await scene.isSaved(ann, { name: 'By a job', phone: '555 111' }, 2)
   })
+
+  story('a form with a file asks about a write that her page knows of, and then posts the file', async ({ scene }) => {
+    const ann = await scene.annTypes()
+    scene.job({ phone: '999' })
+    await ann.page.reload()
+    await scene.shows(ann, { phone: '555 111' })
+    await ann.field('contract').setInputFiles({ name: 'a.txt', mimeType: 'text/plain', buffer: Buffer.from('Signed') })
+    await ann.press('Save')
+    await ann.press('Keep mine')
+    await scene.isSaved(ann, { phone: '555 111', contract: 'Signed' })
+  })
+
+  story('a form with a file loads nothing before its POST', async ({ scene }) => {
+    const ann = await scene.annTypes()
+    await ann.reads('You have unsaved changes')
+    await ann.field('contract').setInputFiles({ name: 'a.txt', mimeType: 'text/plain', buffer: Buffer.from('Signed') })
+    await ann.page.route(ann.line.url + scene.path, (route) => route.abort())
+    await ann.save()
+    await scene.isStored({ phone: '555 111', contract: 'Signed' }, 1)
+  })
+
+  story('the values of a POST that was refused before the script came stay in the form', async ({ scene }) => {
+    const ann = await scene.enter('ann')
+    await ann.openList()
+    await ann.page.route('**/signal/records.js', (route) => route.abort(), { times: 1 })
+    await ann.visit(scene.path)
+    await ann.enter({ name: '', phone: '555 111' })
+    await ann.press('Save')
+    await expect(ann.nameError).toBeVisible()
+    await ann.hasDraft('555 111')
+    await scene.shows(ann, { name: '', phone: '555 111' })
+    await ann.enter({ name: 'Renamed' })
+    await ann.save()
+    await scene.isSaved(ann, { name: 'Renamed', phone: '555 111' }, 2)
+  })
+
+  story('a refusal that redirects ends no draft', async ({ scene }) => {
+    const ann = await scene.annTypes()
+    const back = { status: 303, headers: { location: scene.path } }
+    await ann.page.route(/\/customers\/\d+$/, (route) => route.fulfill(back), { times: 1 })
+    await Promise.all([ann.page.waitForEvent('load'), ann.press('Save')])
+    await ann.reads('You have unsaved changes')
+    await scene.shows(ann, { phone: '555 111' })
+    await scene.isStored({}, 0)
+  })
+
+  story('the app hears one click and one submit, may cancel it, and may fill a hidden field', async ({ scene }) => {
+    const ann = await scene.enter('ann')
+    await withScript(ann, (form) => {
+      const heard = form.appendChild(document.createElement('output'))
+      form.addEventListener(
+        'click',
+        ({ target }) => (target as Element).matches('[name=commit]') && heard.append('click '),
+      )
+      form.addEventListener('submit', (event) => {
+        if (!heard.value.includes('submit')) event.preventDefault()
+        heard.append('submit ')
+        Object.assign(form.elements.namedItem('customer[credit_limit]') as object, { value: '5' })
+      })
+    })
+    await ann.open(scene.id)
+    await ann.enter({ phone: '555 111' })
+    await ann.press('Save')
+    await expect(ann.page.locator('output')).toHaveText('click submit')
+    await ann.reads('You have unsaved changes')
+    await scene.isStored({}, 0)
+    await ann.enter({ credit_limit: 7 })
+    await ann.save()
+    await scene.isSaved(ann, { phone: '555 111', credit_limit: 5 })
+  })
+
+  for (const [title, typed, saved] of [
+    ['keeps a colleague’s text that it does not show', fresh.notes, 'Orders each spring.\nPrefers a visit.'],
+    ['merges her text', fresh.notes.replace('spring', 'autumn'), 'Orders each autumn.\nPrefers a visit.'],
+  ] as const)
+    story(`an editor that fills its textarea at the submit ${title}`, async ({ scene }) => {
+      const ann = await scene.enter('ann')
+      await withScript(ann, (form) => {
+        const notes = form.querySelector('textarea') as HTMLTextAreaElement
+        const editor = Object.assign(document.createElement('textarea'), { id: 'editor', value: notes.value })
+        notes.style.display = 'none'
+        form.after(editor)
+        form.addEventListener('submit', () => Object.assign(notes, { value: editor.value }))
+      })
+      await ann.open(scene.id)
+      await ann.enter({ phone: '555 111' })
+      await ann.page.locator('#editor').fill(typed)
+      scene.job({ notes: 'Orders each spring.\nPrefers a visit.' })
+      await ann.save()
+      await scene.isSaved(ann, { phone: '555 111', notes: saved })
+    })
 })
+
+/** The app runs this for the customer's form in each page. */
+function withScript({ page }: Person, run: (form: HTMLFormElement) => void): Promise<unknown> {
+  const form = `document.querySelector('[data-comity-record]')`
+  return page.addInitScript(`addEventListener('DOMContentLoaded', () => ${form} && (${run})(${form}))`)
+}
 
 for (const variant of ['turbo', 'htmx'] as const)
   test.describe(variant, () => {
@@ -50,12 +147,15 @@ for (const variant of ['turbo', 'htmx'] as const)
         await ann.hasBanner()
         await ann.enter({ name: '', phone: '555 111' })
         await ann.addContact(kim)
-        await ben.reads('Ann is editing')
+        await ben.press('Ask to edit')
+        await ann.reads('Ben asks')
 
         await ann.press('Save')
         await expect(ann.nameError).toBeVisible()
         await ann.hasBanner()
         await ann.hasDraft('555 111')
+        await ann.press('Decline')
+        await ben.reads('Ann has declined')
         await expect(ben.field('phone')).not.toBeEditable()
         await scene.isStored({}, 1)
 
