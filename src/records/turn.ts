@@ -90,8 +90,13 @@ export class Turn {
   get #other(): string | undefined {
     const { room, editors } = this.#company
     const mark = editors.markOf(this.#key)
-    const holder = this.#view?.holder ?? (mark?.user === room?.user ? undefined : mark?.peerId)
-    return room && holder !== room.peerId ? holder : undefined
+    const holder = this.#view?.holder
+    if (!room || holder === room.peerId) return undefined
+    if (!holder) return mark?.user === room.user ? undefined : mark?.peerId
+    // Her last page in this browser keeps its lock a little longer, if it has gone without a goodbye.
+    const [member, own] = [holder, room.peerId].map((id) => room.members.current.find(({ peerId }) => peerId === id))
+    const isGone = !member || (!member.connected && member.browserId === own?.browserId)
+    return isGone && this.#view?.user === room.user ? undefined : holder
   }
 
   get editor(): RecordEditor | null {
