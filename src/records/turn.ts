@@ -35,6 +35,8 @@ export class Turn {
   readonly #clock: Clock
   readonly #listener: Listener
   /** The last view that was live. */
+  #newest: LockObservation | undefined
+  /** The same, but a lock counts as free only when `editors` has heard how it ended, which can be a task later. */
   #view: LockObservation | undefined
   #lock: Lock | undefined
   #request: Request | undefined
@@ -66,9 +68,9 @@ export class Turn {
 
   /** Call it once for each room. */
   enter(room: AnyRoom, signal: AbortSignal): void {
-    this.#view = undefined
+    this.#view = this.#newest = undefined
     const follow = (view: LockObservation): void => {
-      if (view.isLive) this.#view = view
+      if (view.isLive) this.#newest = view
       this.#review()
     }
     room.locks.observe(this.#company.prefix + this.#key).subscribe(follow, { signal })
@@ -164,6 +166,7 @@ export class Turn {
 
   #review(): void {
     const { room, isLive, editors, spareLocks } = this.#company
+    if (this.#newest?.holder || !editors.holders.has(this.#key)) this.#view = this.#newest
     const before = this.#lastOther
     this.#lastOther = this.#other
     if (before && before !== this.#lastOther) {
