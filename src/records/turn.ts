@@ -35,6 +35,8 @@ export class Turn {
   readonly #clock: Clock
   readonly #listener: Listener
   /** The last view that was live. */
+  #newest: LockObservation | undefined
+  /** The same, but a lock counts as free only when `editors` has heard how it ended, which can be a task later. */
   #view: LockObservation | undefined
   #lock: Lock | undefined
   #request: Request | undefined
@@ -66,9 +68,9 @@ export class Turn {
 
   /** Call it once for each room. */
   enter(room: AnyRoom, signal: AbortSignal): void {
-    this.#view = undefined
+    this.#view = this.#newest = undefined
     const follow = (view: LockObservation): void => {
-      if (view.isLive) this.#view = view
+      if (view.isLive) this.#newest = view
       this.#review()
     }
     room.locks.observe(this.#company.prefix + this.#key).subscribe(follow, { signal })
@@ -90,8 +92,13 @@ export class Turn {
   get #other(): string | undefined {
     const { room, editors } = this.#company
     const mark = editors.markOf(this.#key)
-    const holder = this.#view?.holder ?? (mark?.user === room?.user ? undefined : mark?.peerId)
-    return room && holder !== room.peerId ? holder : undefined
+    const holder = this.#view?.holder
+    if (!room || holder === room.peerId) return undefined
+    if (!holder) return mark?.user === room.user ? undefined : mark?.peerId
+    // Her last page in this browser keeps its lock a little longer, if it has gone without a goodbye.
+    const [member, own] = [holder, room.peerId].map((id) => room.members.current.find(({ peerId }) => peerId === id))
+    const isGone = !member || (!member.connected && member.browserId === own?.browserId)
+    return isGone && this.#view?.user === room.user ? undefined : holder
   }
 
   get editor(): RecordEditor | null {
@@ -159,6 +166,7 @@ export class Turn {
 
   #review(): void {
     const { room, isLive, editors, spareLocks } = this.#company
+    if (this.#newest?.holder || !editors.holders.has(this.#key)) this.#view = this.#newest
     const before = this.#lastOther
     this.#lastOther = this.#other
     if (before && before !== this.#lastOther) {
