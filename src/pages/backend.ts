@@ -16,8 +16,6 @@ import { type Reading, readForm } from './read.js'
 /** The form of a record that this page shows. */
 export interface Shown {
   readonly target: string
-  /** The record's page has been loaded, and the record hears of it next. */
-  loaded(page: Reading): void
   /** Resolves with true if the browser posts these values, since she is waiting for that. */
   post(page: Reading, values: Values): Promise<boolean>
 }
@@ -80,7 +78,6 @@ export class PageBackend extends Backend {
     if (!form) throw new RecordError('backend', `The page at ${id} does not have this form.`)
     const reading = readForm(form, this.namesOf(id))
     this.#pages.set(id, reading)
-    shown?.loaded(reading)
     return { values: reading.values, version: versionOf(reading.values) }
   }
 }

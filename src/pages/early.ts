@@ -2,7 +2,7 @@
 import { plain } from '../forms/dom.js'
 import type { Change } from '../records/form/judge.js'
 import { type Control, isControl, listen } from '../records/form/page.js'
-import { isPicked } from '../records/form/plain-field.js'
+import { isPicked, stateOf } from '../records/form/plain-field.js'
 import { differences, only, type Values } from '../records/values.js'
 
 /** How the form has come. */
@@ -61,4 +61,11 @@ export function reset(control: Control): void {
   if (options) for (const option of options) option.selected = option.defaultSelected
   else if (isPicked(control)) control.checked = control.defaultChecked
   else if (isControl(control) && control.value !== control.defaultValue) control.value = control.defaultValue
+}
+
+/** False for each select, whose copy loses its choice. */
+export function hasDefault(control: Control): boolean {
+  const copy = control.cloneNode(true) as Control
+  reset(copy)
+  return control.localName !== 'select' && stateOf(copy) === stateOf(control)
 }

@@ -2,12 +2,14 @@
 import { element } from '../app/bar/dom.js'
 import { plain } from '../forms/dom.js'
 import { drawIn } from '../records/banner.js'
+import type { Choice } from '../records/draft.js'
 import { listen } from '../records/form/page.js'
 import { FormRecord } from '../records/record.js'
 import { checkWords } from '../records/words.js'
 import { addressOf, targetOf } from './address.js'
 import type { Shown } from './backend.js'
 import { wordsOf } from './labels.js'
+import { chosenIn, lackingIn } from './options.js'
 import type { PageParts } from './outgoing.js'
 import { Press } from './press.js'
 import { RenderedForm } from './rendered-form.js'
@@ -22,14 +24,18 @@ export interface OpenForm {
 
 /** `isFirst`: the form has come with the page. */
 export function openForm(id: string, form: HTMLFormElement, isFirst: boolean, parts: PageParts): OpenForm {
-  const { backend, posts } = parts
+  const { backend, drafts, posts } = parts
   const end = new AbortController()
   const { signal } = end
   const target = targetOf(form, id).address
   const arrival = { isFirst, isAnswer: posts.noteOpened(id, target, isFirst) }
   const page = addressOf(location.href) === target ? id : undefined
   const rendered = new RenderedForm(form, backend.namesOf(id), arrival, page, signal)
-  const shown: Shown = { target, loaded: (one) => rendered.offer(one), post: (one, values) => press.post(one, values) }
+  rendered.choices = (): Choice[] => {
+    const loaded = backend.pageOf(id)?.form
+    return [...(loaded ? chosenIn(loaded) : []), ...(drafts.get(id)?.options ?? [])]
+  }
+  const shown: Shown = { target, post: (one, values) => press.post(one, values) }
   backend.shown.set(id, shown)
   const record = new FormRecord(id, form, parts, rendered)
 
@@ -45,6 +51,14 @@ export function openForm(id: string, form: HTMLFormElement, isFirst: boolean, pa
     draw(press.isBusy ? { ...state, draft: 'saving' } : state, record, words)
   }
 
+  function keepOptions(isOfOtherTab: boolean): void {
+    const [draft, loaded] = [drafts.get(id), backend.pageOf(id)?.form]
+    if (!draft || !loaded || isOfOtherTab || drafts.areClosed) return
+    const kept = draft.options ?? []
+    const more = lackingIn(loaded, chosenIn(form)).filter((one) => !kept.some((other) => `${other}` === `${one}`))
+    if (more.length > 0) drafts.set(id, { ...draft, options: [...kept, ...more] })
+  }
+
   function keepBanner(): void {
     if (host.parentNode === form) return
     // Turbo's copy of a page has the banner's element, without its content.
@@ -55,6 +69,7 @@ export function openForm(id: string, form: HTMLFormElement, isFirst: boolean, pa
   host.setAttribute('data-comity-banner', '')
   keepBanner()
   record.subscribe(show, { signal })
+  drafts.changed.add(keepOptions, signal)
   // Such a copy would stay read-only.
   listen(document, 'turbo:before-cache htmx:beforeHistorySave', () => rendered.lock(false), signal)
   return {

@@ -54,7 +54,8 @@ export class Outgoing {
   expect(button: HTMLButtonElement | null, { page, values = {}, mine = {} }: Content = {}): void {
     const [form, waiting] = [this.#form, new AbortController()]
     const before = form.read().values
-    let hasLeft = false
+    /** Set when the form is first read for the POST. A library may read it again. */
+    let all: Values | undefined
     this.#waiting.abort()
     this.#waiting = waiting
 
@@ -72,11 +73,10 @@ export class Outgoing {
     }
     const correct = (data: FormData): void => {
       const open = form.read(true)
-      const late = lateIn(open)
-      const all = applied(values, withoutTicked(only(before, Object.keys(late))), withoutTicked(late))
+      const late = all ? undefined : lateIn(open)
+      all ??= applied(values, withoutTicked(only(before, Object.keys(late ?? {}))), withoutTicked(late ?? {}))
       if (page) fill(data, { open, page, values: all, stamps: form.stamps, hasGaps: form.hasGaps })
-      if (hasLeft) return
-      hasLeft = true
+      if (!late) return
       setTimeout(() => waiting.abort())
       this.#note(button, { page, values: all, mine: { ...late, ...mine } })
     }

@@ -96,9 +96,7 @@ export class Press {
   #save(button: HTMLButtonElement | null): void {
     const [{ drafts }, form, id] = [this.#parts, this.#form, this.#id]
     const values = this.#record.takeValues()
-    const needsPage =
-      Boolean(button?.hasAttribute('formaction')) ||
-      controlsOf(form.element).some((one) => isUnstorable(one) || form.isEditor(one))
+    const needsPage = Boolean(button?.hasAttribute('formaction')) || form.hasMore
     this.#held = { button, needsPage }
     if (!drafts.get(id)) return void this.#postUnchanged(this.#held)
     drafts.update(id, (draft) => ({

@@ -1,20 +1,25 @@
 /** A form that a server has rendered. It is a plain form that has come with values, widgets and buttons for its rows. */
+import type { Choice } from '../records/draft.js'
 import type { Adapter, Listener } from '../records/form/adapter.js'
+import { isPrivate } from '../records/form/controls.js'
 import type { Change } from '../records/form/judge.js'
-import { type Control, listen } from '../records/form/page.js'
+import { type Control, isControl, listen } from '../records/form/page.js'
 import type { Naming } from '../records/form/plain-entries.js'
 import { PlainForm } from '../records/form/plain-form.js'
 import { isListKey } from '../records/paths.js'
 import { differences, isAlike, only, type Values } from '../records/values.js'
 import { followChoosers } from './choosers.js'
-import { type Arrival, Early, reset } from './early.js'
-import { isOfChooser, isStamp, type Names, shapeOf, startOf } from './names.js'
-import { controlsOf, type Reading, readForm } from './read.js'
+import { type Arrival, Early, hasDefault, reset } from './early.js'
+import { isStamp, type Names, startOf } from './names.js'
+import { offer } from './options.js'
+import { controlsOf, isUnstorable, type Reading, readForm } from './read.js'
 import { DrawnRows } from './rows.js'
 
 export class RenderedForm implements Adapter {
   readonly page: string | undefined
   readonly element: HTMLFormElement
+  /** Gives the options that the record and her draft need. */
+  choices: () => readonly Choice[] = () => []
   readonly #naming: Naming
   readonly #plain: PlainForm
   readonly #rows: DrawnRows
@@ -24,6 +29,8 @@ export class RenderedForm implements Adapter {
   readonly #stamps: Map<Control, string>
   /** The last value of each field that the form has had by itself. */
   #seen: Values
+  /** The value of the record or her draft for which each of those stands. An editor spells a text in its own way. */
+  #known: Values = {}
   #isFilled = false
   #isLocked = false
 
@@ -64,6 +71,14 @@ export class RenderedForm implements Adapter {
     return this.#rows.hasHidden
   }
 
+  /** True if it posts a value that no draft has, so that only the browser can post it. */
+  get hasMore(): boolean {
+    const controls = controlsOf(this.element)
+    const isCustom = ({ localName, name }: Control): boolean => localName.includes('-') && !this.#onlyOf(name)
+    const isChanged = (one: Control): boolean => isPrivate(one, new Set()) && isControl(one) && !hasDefault(one)
+    return controls.some((one) => isUnstorable(one) || this.isEditor(one) || isCustom(one) || isChanged(one))
+  }
+
   /** What the controls have now. */
   read(countsFiles = false): Reading {
     return readForm(this.element, this.#naming, countsFiles)
@@ -72,8 +87,12 @@ export class RenderedForm implements Adapter {
   set(values: Values, base: Values): void {
     const lacking = this.#isFilled ? this.#rows.lackingOf(this.get()) : {}
     this.#isFilled = true
+    offer(this.element, this.choices())
     this.#plain.set(values, base)
     this.unlocked(() => this.#rows.draw(values, lacking))
+    // The rows that have just come lack them too.
+    offer(this.element, this.choices())
+    this.#plain.hasStrays()
   }
 
   takeEarly(saved: Values): Change {
@@ -82,6 +101,14 @@ export class RenderedForm implements Adapter {
     const now = this.read().values
     const change = this.#early.changeOf(now, saved)
     this.#seen = now
+    this.#known = {
+      ...saved,
+      ...only(
+        now,
+        Object.keys(now).filter((field) => this.isEditor(field)),
+      ),
+      ...change.to,
+    }
     // After Back, a browser puts the row that she has added and saved into the form's blank one.
     const lists = Object.keys(now).filter((key) => isListKey(key) && !(key in change.to))
     for (const control of controlsOf(this.element))
@@ -91,12 +118,22 @@ export class RenderedForm implements Adapter {
 
   /** An editor that covers its control, as TinyMCE and Trix do, goes on from its own text. */
   seenBefore({ from, to }: Change): Values {
-    const isCovered = (field: string): boolean =>
-      this.isEditor(field) || (this.#onlyOf(field)?.type === 'hidden' && !isAlike(this.#seen[field], to[field]))
     const fields = differences(from, to)
-    const seen = only(this.#seen, fields.filter(isCovered))
-    this.#seen = { ...this.#seen, ...only(to, fields) }
-    return seen
+    const seen = fields.flatMap((field) => {
+      const control = this.#onlyOf(field)
+      if (!control || (control.type !== 'hidden' && !this.isEditor(control))) return []
+      if (!this.hasHad(field, to[field])) return [[field, this.#known[field]]]
+      // An editor repeats its text at a click, while another widget may have followed and gone back.
+      const isRepeated = this.isEditor(control) || document.querySelector(`[input="${CSS.escape(control.id)}"]`)
+      return isRepeated ? [[field, to[field]]] : []
+    })
+    const changed = only(
+      to,
+      fields.filter((field) => !this.hasHad(field, to[field])),
+    )
+    this.#seen = { ...this.#seen, ...changed }
+    this.#known = { ...this.#known, ...changed }
+    return Object.fromEntries(seen)
   }
 
   /** True for a textarea that an editor covers, or its name. The editor may fill it only when the form is submitted. */
@@ -109,21 +146,6 @@ export class RenderedForm implements Adapter {
   /** True if that is the last value which the field has had by itself. */
   hasHad(field: string, value: unknown): boolean {
     return isAlike(this.#seen[field], value)
-  }
-
-  /** Gives the selects the options that a colleague has chosen since, as from an autocomplete. */
-  offer({ form }: Reading): void {
-    const selectsOf = (one: HTMLFormElement): HTMLSelectElement[] =>
-      (controlsOf(one) as Element[] as HTMLSelectElement[]).filter((select) => select.options && !isOfChooser(select))
-    const own = selectsOf(this.element)
-    for (const { name, selectedOptions } of selectsOf(form))
-      for (const select of own.filter((one) => shapeOf(one.name) === shapeOf(name))) {
-        const offered = new Set([...select.options].map(({ value }) => value))
-        const { selectedIndex } = select
-        for (const { text, value } of selectedOptions) if (!offered.has(value)) select.add(new Option(text, value))
-        // A select without a choice takes its first option.
-        if (selectedIndex < 0) select.selectedIndex = -1
-      }
   }
 
   lock(isLocked: boolean): void {
@@ -143,7 +165,7 @@ export class RenderedForm implements Adapter {
   }
 
   #onlyOf(name: string): Control | undefined {
-    const [control, other] = controlsOf(this.element).filter((one) => one.name === name)
+    const [control, other] = controlsOf(this.element).filter((one) => one.name === name && isControl(one))
     return other ? undefined : control
   }
 }

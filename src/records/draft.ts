@@ -52,11 +52,16 @@ export interface Draft extends Kinds {
   readonly page?: string | undefined
   /** The name and value of the button that she has pressed in a form that posts. */
   readonly button?: readonly [name: string, value: string] | undefined
+  /** The options that she has chosen, and that a page which the server renders lacks. */
+  readonly options?: readonly Choice[] | undefined
   /** True if only her page can send what is due, as with a chosen file. */
   readonly needsPage?: boolean | undefined
   /** True for a stored draft whose secrets were left out. */
   readonly lacksSecrets?: boolean | undefined
 }
+
+/** An option of a select, whose name has `#` in place of each row's number. */
+export type Choice = readonly [name: string, value: string, text: string]
 
 export interface Fault {
   readonly state: 'waiting' | 'login' | 'refused'

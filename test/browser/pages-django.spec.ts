@@ -99,6 +99,52 @@ story('a form that she has opened from a filtered list is the same record', asyn
   await expect(ben.page).toHaveURL(/\?q=Oak$/)
 })
 
+story('autocompletes and stacked rows are merged, and outlast a reload', async ({ scene }) => {
+  const ann = await scene.enter('ann')
+  const { page } = ann
+  await ann.visit(scene.path.replace('/admin/', '/widgets/'))
+  await ann.hasBanner()
+  for (const [field, name] of Object.entries({ country: 'France', tags: 'Export' })) {
+    await page.locator(`.field-${field} .select2-selection`).click()
+    await page.locator('.select2-results').getByText(name).click()
+  }
+  await page.getByText('Add another Contact').click()
+  await page.locator('[name=contact_set-2-name]').fill('Kim')
+  await ann.hasDraft('Kim')
+  await page.reload()
+  await expect(page.locator('.field-country .select2-selection')).toContainText('France')
+  await expect(page.locator('.field-tags .select2-selection')).toContainText(/Retail.*Export/)
+  await expect(page.locator('[name=contact_set-2-name]')).toHaveValue('Kim')
+
+  scene.job({ phone: '9', contacts: [sam] })
+  await ann.save()
+  const contacts = [sam, { name: 'Kim', phone: '' }]
+  await scene.isSaved(ann, { phone: '9', country: 'France', tags: ['Retail', 'Export'], contacts })
+})
+
+story('Django’s own form of a user merges two saves', async ({ scene }) => {
+  const [ann, ben] = await Promise.all([scene.enter('ann'), scene.enter('ben')])
+  const path = '/admin/auth/user/3/change/'
+  for (const person of [ann, ben]) await person.visit(path)
+  await ann.hasBanner()
+  await ann.page.locator('#id_user_permissions_from').selectOption({ index: 1 })
+  await ann.page.locator('#id_user_permissions_add').click()
+  await ben.press('Take over')
+  await ben.page.getByLabel('Last name').fill('Marsh')
+  await ben.save()
+
+  await expect(ann.page.getByLabel('Last name')).toHaveValue('Marsh')
+  await ann.save('Save and continue')
+  await ann.hasNoDraft()
+  await expect(ann.page.getByLabel('Last name')).toHaveValue('Marsh')
+  await expect(ann.page.locator('#id_user_permissions_to option')).toHaveCount(1)
+  await ann.page.getByRole('link', { name: 'History' }).click()
+  await expect(ann.page.locator('#change-history td:last-child')).toHaveText([
+    'Changed Last name.',
+    'Changed User permissions.',
+  ])
+})
+
 story('the banner is in view inside the admin: locked, waiting, and with questions', async ({ scene }) => {
   const [ann, ben] = await scene.annEdits()
   await expect(ben.banner).toBeInViewport()

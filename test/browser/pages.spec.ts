@@ -102,6 +102,49 @@ test.describe('classic posts', () => {
     await scene.isSaved(ann, { phone: '555 111', credit_limit: 5 })
   })
 
+  story(
+    'an editor that repeats its text into a hidden field replaces no text of a colleague unasked',
+    async ({ scene }) => {
+      const ann = await scene.enter('ann')
+      await withScript(ann, (form) => {
+        const old = form.querySelector('textarea') as HTMLTextAreaElement
+        const notes = Object.assign(document.createElement('input'), { type: 'hidden', id: 'notes', name: old.name })
+        const editor = Object.assign(document.createElement('textarea'), { id: 'editor', value: old.value })
+        notes.value = old.value
+        editor.setAttribute('input', 'notes')
+        for (const type of ['click', 'input'])
+          editor.addEventListener(type, () => Object.assign(notes, { value: editor.value }))
+        old.replaceWith(notes, editor)
+      })
+      const ben = await scene.opens('ben')
+      await ann.open(scene.id)
+      await ben.enter({ notes: 'His.' })
+      await ben.save()
+      await expect(ann.page.locator('#notes')).toHaveValue('His.')
+      await ann.page.locator('#editor').click()
+      await ann.page.locator('#editor').fill('Hers.')
+      await ann.press('Save')
+      await expect(ann.question).toContainText('His.')
+      await ann.press('Keep mine')
+      await scene.isSaved(ann, { notes: 'Hers.' }, 2)
+    },
+  )
+
+  story(
+    'in a tunnel, a field that no draft has keeps the save in her page, which posts it afterwards',
+    async ({ scene }) => {
+      const ann = await scene.enter('ann')
+      await withScript(ann, (form) => form.querySelector('textarea')?.setAttribute('data-comity-ignore', ''))
+      await ann.open(scene.id)
+      await ann.line.enter('offline')
+      await ann.enter({ phone: '555 111', notes: secret })
+      await ann.press('Save')
+      await ann.reads('Keep this page open')
+      await ann.line.leave()
+      await scene.isSaved(ann, { phone: '555 111', notes: secret })
+    },
+  )
+
   for (const [title, typed, saved] of [
     ['keeps a colleague’s text that it does not show', fresh.notes, 'Orders each spring.\nPrefers a visit.'],
     ['merges her text', fresh.notes.replace('spring', 'autumn'), 'Orders each autumn.\nPrefers a visit.'],
