@@ -53,6 +53,7 @@ const coreNames = [
   'mailbox-changes',
   'versions',
   'records',
+  'pages',
   'guests',
   'returning',
   'guest-game',

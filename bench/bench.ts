@@ -38,6 +38,7 @@ import { benchMailboxCost } from './mailbox-cost.js'
 import { benchMeeting } from './meeting.js'
 import { benchNode } from './node.js'
 import { benchOwnWrites } from './own-writes.js'
+import { benchPages } from './pages.js'
 import { openPlace, type Place } from './place.js'
 import { writePlots } from './plot.js'
 import { benchPouring } from './pouring.js'
@@ -89,6 +90,7 @@ async function main(args: BenchArguments): Promise<void> {
       'traffic',
       'reload',
       'records',
+      'pages',
       'mailbox',
       'guests',
       'returning',
@@ -135,6 +137,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('first-visit')) add(await benchFirstVisit(folder, args))
     if (args.cores.includes('return')) add(await benchReturn(folder, args))
     if (args.cores.includes('records')) add(await benchRecords(args.rounds))
+    if (args.cores.includes('pages')) add(await benchPages(args.rounds))
     if (args.cores.includes('reload')) add(await benchReload(folder, args.rounds))
     if (args.cores.includes('mailbox')) add(await benchMailbox(folder, args))
     if (args.cores.includes('mailbox-changes')) add(await benchMailboxChanges(folder, args.cases))
