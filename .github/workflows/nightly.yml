@@ -35,6 +35,11 @@ jobs:
           # The tests build the latest release from its commit.
           fetch-depth: 0
           persist-credentials: false
+      # The test of examples/django takes Django from conda-forge.
+      - uses: mamba-org/setup-micromamba@v3
+        if: matrix.name == 'all'
+        with:
+          init-shell: none
       - name: Run the tests
         # The runner's user owns the checkout and the default home. Git and Firefox refuse both to root.
         run: |

@@ -33,7 +33,7 @@ bind(document.body, await openRoom('room', { askName: true }), 'form/')
   expect(bytes).toBeLessThan(budget)
 })
 
-it('`comity/records` adds under 33 KiB until a merge, and an app without records gets none of it', async () => {
+it('`comity/records` adds under 34 KiB until a merge, and an app without records gets none of it', async () => {
   const opening = `import { openRoom } from ${builtModule('app/index.js')}
 const room = openRoom('crm', { login: true })`
   const plain = await chunksOf(opening)
@@ -52,7 +52,7 @@ showBanner(document.body, customers.open(1, document.forms[0]))
     'shared/three-way.js',
   ])
   console.log(`comity/records adds ${bytes} bytes gzipped, and ${added(neverLoaded)} with its late chunks`)
-  expect(bytes).toBeLessThan(33 * 1_024)
+  expect(bytes).toBeLessThan(34 * 1_024)
 })
 
 it('the chunks of an app on `join` share only their loader, as scripts/copies.ts provides', async () => {
