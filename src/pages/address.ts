@@ -1,7 +1,10 @@
 /** Which forms of a page are records, and at which address each one is. */
+import { keepText, readText } from '../app/storage.js'
 import { plain } from '../forms/dom.js'
 
 const mark = 'data-comity-record'
+/** In `sessionStorage`: the target and the address of the tab's last form. */
+const lastKey = 'comity:form'
 
 /**
  * The path and query of a URL of this site. A parameter that begins with `_`, as Django's `_changelist_filters` does, tells
@@ -19,6 +22,18 @@ export function markedIn(page: Document): Map<HTMLFormElement, string> {
   const all = marked.map((one) => [one.closest('form') as HTMLFormElement, one.getAttribute(mark) ?? ''] as const)
   // An app may give each form the attribute.
   return new Map(all.filter(([form]) => !isLoginForm(form)))
+}
+
+/** The address of a form of this page. Rails shows a refused form at its target, such as `/customers/7`, where no GET gives it. */
+export function addressOfForm(form: HTMLFormElement, named: string): string {
+  const shown = addressOf(named || (plain(form).closest('turbo-frame[src]')?.getAttribute('src') ?? location.href))
+  const target = targetOf(form, shown).address
+  const [lastTarget, last] = readText('sessionStorage', lastKey)?.split(' ') ?? []
+  const from = document.referrer && addressOf(document.referrer)
+  const isFromForm = ['edit', 'new'].some((end) => from.startsWith(`${shown}/${end}`))
+  const address = named || target !== shown ? shown : lastTarget === target && last ? last : isFromForm ? from : shown
+  keepText('sessionStorage', lastKey, `${target} ${address}`)
+  return address
 }
 
 /** True for a page that asks for a password, and has no record. */

@@ -2,14 +2,13 @@
 import type { AnyRoom } from '../app/any-room.js'
 import { report } from '../client/observable.js'
 import { warnOnce } from '../client/options.js'
-import { plain } from '../forms/dom.js'
 import { Drafts } from '../records/drafts.js'
 import { isId } from '../records/ids.js'
 import { observeList } from '../records/list.js'
 import { joinParts, placeOf } from '../records/records.js'
 import { ofBrowser } from '../records/surroundings.js'
 import type { RecordList } from '../records/types.js'
-import { addressOf, isOfNewRecord, markedIn, targetOf } from './address.js'
+import { addressOf, addressOfForm, isOfNewRecord, markedIn, targetOf } from './address.js'
 import { PageBackend } from './backend.js'
 import { type OpenForm, openForm } from './open-form.js'
 import type { PageParts } from './outgoing.js'
@@ -70,8 +69,7 @@ function followForms(forms: Map<HTMLFormElement, OpenForm>, isFirst: boolean, pa
   }
   for (const [form, named] of marked) {
     if (forms.has(form)) continue
-    const frame = plain(form).closest('turbo-frame[src]')?.getAttribute('src')
-    const id = named ? addressOf(named) : parts.posts.idOf(form, addressOf(frame ?? location.href))
+    const id = addressOfForm(form, named)
     const fault = faultOf(form, id, parts.backend.shown.has(id))
     if (fault) warnOnce(`Comity leaves the form at ${id} alone, since ${fault}.`)
     if (fault || isOfNewRecord(id)) continue

@@ -28,7 +28,7 @@ export function openForm(id: string, form: HTMLFormElement, isFirst: boolean, pa
   const end = new AbortController()
   const { signal } = end
   const target = targetOf(form, id).address
-  const arrival = { isFirst, isAnswer: posts.noteOpened(id, target, isFirst) }
+  const arrival = { isFirst, isAnswer: posts.noteOpened(id, isFirst) }
   const page = addressOf(location.href) === target ? id : undefined
   const rendered = new RenderedForm(form, backend.namesOf(id), arrival, page, signal)
   rendered.choices = (): Choice[] => {

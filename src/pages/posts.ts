@@ -4,7 +4,7 @@ import type { Loaded } from '../records/backend.js'
 import type { Attempt, Draft } from '../records/draft.js'
 import type { Parts } from '../records/record.js'
 import { decode, encode } from '../records/values.js'
-import { addressOf, isLogin, targetOf } from './address.js'
+import { addressOf, isLogin } from './address.js'
 import { type Answer, settled } from './outcome.js'
 
 const key = 'comity:post'
@@ -16,12 +16,9 @@ const outFor = 10_000
 /** In `sessionStorage`. */
 interface Post {
   readonly id: string
-  /** Where the form posts. A refusal may show the form at that address. */
-  readonly target: string
-  /** Undefined until the form has posted. */
-  readonly at?: number
+  readonly at: number
   /** True if a stored draft has what was posted. */
-  readonly isStored?: boolean
+  readonly isStored: boolean
   readonly answer?: Answer
 }
 
@@ -55,22 +52,14 @@ export class Posts {
     return drafts.keys().filter((id) => postOf(drafts.get(id)))
   }
 
-  /** The address of a form in the page at `address`. Rails shows a refused form at its target, `/customers/7`. */
-  idOf(form: HTMLFormElement, address: string): string {
-    if (this.#last?.target === address) return this.#last.id
-    const from = document.referrer && addressOf(document.referrer)
-    return from.startsWith(`${address}/edit`) && targetOf(form, address).address === address ? from : address
-  }
-
   /**
    * A form has opened. Returns true if the server may have filled it with values that she has posted, and that no draft has.
    * `isFirst`: it has come with the page.
    */
-  noteOpened(id: string, target: string, isFirst: boolean): boolean {
+  noteOpened(id: string, isFirst: boolean): boolean {
     const post = this.#isOut ? this.#last : this.#answered
     this.#answered = undefined
     if (post?.id === id) return !post.isStored
-    if (!this.#last?.at || this.#isOver(this.#last.at)) this.#store({ id, target })
     const [navigation] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[]
     const from = document.referrer && addressOf(document.referrer)
     return isFirst && navigation?.type === 'navigate' && (from === id || from === addressOf(location.href))
@@ -81,7 +70,7 @@ export class Posts {
     const { drafts, surroundings } = this.#parts
     const since = performance.now()
     this.#endOut()
-    this.#store({ id, target, at: this.#now, isStored: Boolean(drafts.get(id)) && drafts.isStored(id) })
+    this.#store({ id, at: this.#now, isStored: Boolean(drafts.get(id)) && drafts.isStored(id) })
     const observer = new PerformanceObserver((list) => {
       for (const one of list.getEntries() as PerformanceResourceTiming[])
         if (one.startTime >= since && addressOf(one.name) === target)
@@ -126,7 +115,7 @@ export class Posts {
   #answer(answer: Answer): void {
     const post = this.#last
     this.#endOut()
-    if (!post?.at || post.answer) return
+    if (!post || post.answer) return
     this.#store({ ...post, answer })
     this.#answered = answer === 'unknown' ? undefined : post
     // The server may have saved what no draft has.

@@ -1,6 +1,6 @@
 /** Forms that post, in an app with the habits of Rails: classic, with Turbo, and with htmx. */
 import { test } from './kit.js'
-import { fresh, pat, sam } from './pages-app.js'
+import { fresh, pat, sam, scriptTag } from './pages-app.js'
 import { expect, type Person } from './pages-person.js'
 import { RailsApp } from './pages-rails.js'
 import { secret, storiesOn } from './pages-scene.js'
@@ -66,6 +66,24 @@ test.describe('classic posts', () => {
     await ann.save()
     await scene.isSaved(ann, { name: 'Renamed', phone: '555 111' }, 2)
   })
+
+  story(
+    'a new record’s form is left alone, also when its refusal shows it at the list’s address',
+    async ({ scene }) => {
+      const ann = await scene.annTypes()
+      await ann.save()
+      const body = `<!doctype html><meta charset="utf-8">${scriptTag}
+      <form method="post" action="/customers" data-comity-record><input name="name"><button>Create</button></form>`
+      await ann.page.route(/\/customers(\/new)?$/, (route) => route.fulfill({ contentType: 'text/html', body }))
+      await ann.visit('/customers/new')
+      for (let tries = 0; tries < 3; tries++) {
+        await expect(ann.bar).toBeAttached()
+        await ann.page.getByRole('textbox').pressSequentially('Yew')
+        await expect(ann.banner).toHaveCount(0)
+        await Promise.all([ann.page.waitForEvent('load'), ann.press('Create')])
+      }
+    },
+  )
 
   story('a refusal that redirects ends no draft', async ({ scene }) => {
     const ann = await scene.annTypes()
