@@ -1,11 +1,12 @@
 /** The POST of an open form: it gets the merged values when the browser reads the form, and the draft notes that it has left. */
+import { touchedIn } from '../records/draft.js'
 import { listen } from '../records/form/page.js'
 import type { Parts } from '../records/record.js'
 import { differences, only, pick, type Values } from '../records/values.js'
 import { applied } from '../records/walk.js'
 import { targetOf } from './address.js'
 import type { PageBackend } from './backend.js'
-import { fill } from './fill.js'
+import { type Filling, fill } from './fill.js'
 import type { Posts } from './posts.js'
 import { type Reading, withoutTicked } from './read.js'
 import type { RenderedForm } from './rendered-form.js'
@@ -27,6 +28,8 @@ export interface Content {
 export interface Listeners {
   /** `isOut` has changed. */
   changed(): void
+  /** Puts what the form shows into the draft. */
+  take(): void
   /** The submit was prevented, since an editor has given a text only now, and the record has another one than it knows. */
   unmerged(button: HTMLButtonElement | null): void
 }
@@ -55,9 +58,7 @@ export class Outgoing {
     const [form, waiting] = [this.#form, new AbortController()]
     const before = form.read().values
     /** Set when the form is first read for the POST. A library may read it again. */
-    let all: Values | undefined
-    this.#waiting.abort()
-    this.#waiting = waiting
+    let filling: Omit<Filling, 'page'> | undefined
 
     /** What the app's listeners have put into the form during its submit. */
     function lateIn({ values: now }: Reading): Values {
@@ -71,14 +72,18 @@ export class Outgoing {
       waiting.abort()
       setTimeout(() => this.#listeners.unmerged(button))
     }
-    const correct = (data: FormData): void => {
+    const leave = (): Omit<Filling, 'page'> => {
       const open = form.read(true)
-      const late = all ? undefined : lateIn(open)
-      all ??= applied(values, withoutTicked(only(before, Object.keys(late ?? {}))), withoutTicked(late ?? {}))
-      if (page) fill(data, { open, page, values: all, stamps: form.stamps, hasGaps: form.hasGaps })
-      if (!late) return
+      const late = lateIn(open)
+      const all = applied(values, withoutTicked(only(before, Object.keys(late))), withoutTicked(late))
+      const { stamps, hasGaps } = form
       setTimeout(() => waiting.abort())
-      this.#note(button, { page, values: all, mine: { ...late, ...mine } })
+      this.#note(button, { page, values: all, mine: { ...mine, ...late } }, late)
+      return { open, values: all, stamps, hasGaps }
+    }
+    const correct = (data: FormData): void => {
+      filling ??= leave()
+      if (page) fill(data, { ...filling, page })
     }
     listen(form.element, 'submit', check, waiting.signal, false)
     listen(form.element, 'formdata', (event) => correct((event as FormDataEvent).formData), waiting.signal, false)
@@ -91,13 +96,27 @@ export class Outgoing {
     )
   }
 
-  #note(button: HTMLButtonElement | null, { page, values = {}, mine = {} }: Content): void {
+  #note(button: HTMLButtonElement | null, { page, values = {}, mine = {} }: Content, late: Values): void {
     const { backend, drafts, posts, surroundings } = this.#parts
     const [id, fields, postedAt] = [this.#id, Object.keys(mine), surroundings.clock.now().wall]
+    const before = drafts.get(id)
+    // What the app has set during the submit would otherwise count as her typing since the POST.
+    this.#listeners.take()
     drafts.update(id, (draft) => {
       const over = pick(page?.values ?? draft.base, fields)
-      const post = { version: null, over, mine, values: pick(values, fields), postedAt }
-      return { ...draft, due: undefined, typed: undefined, fault: undefined, sent: [post] }
+      return {
+        ...draft,
+        values: {
+          ...draft.values,
+          ...(before && only(before.values, touchedIn(before))),
+          ...only(late, touchedIn(draft)),
+        },
+        earlier: before?.earlier,
+        due: undefined,
+        typed: undefined,
+        fault: undefined,
+        sent: [{ version: null, over, mine, values: pick(values, fields), postedAt }],
+      }
     })
     this.isOut = true
     this.#listeners.changed()

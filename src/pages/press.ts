@@ -5,7 +5,7 @@ import { isListKey } from '../records/paths.js'
 import type { FormRecord } from '../records/record.js'
 import { isAlike, only, pick, type Values } from '../records/values.js'
 import { targetOf } from './address.js'
-import { type Content, Outgoing, type PageParts } from './outgoing.js'
+import { type Content, type Listeners, Outgoing, type PageParts } from './outgoing.js'
 import { controlsOf, isUnstorable, type Reading, withoutTicked } from './read.js'
 import type { RenderedForm } from './rendered-form.js'
 import { submitAgain } from './submit.js'
@@ -45,7 +45,8 @@ export class Press {
     this.#record = record
     this.#parts = parts
     this.#changed = changed
-    this.#outgoing = new Outgoing(id, form, parts, { changed, unmerged: (button) => this.#save(button) }, signal)
+    const listeners: Listeners = { changed, take: () => record.takeValues(), unmerged: (button) => this.#save(button) }
+    this.#outgoing = new Outgoing(id, form, parts, listeners, signal)
     // The app, htmx and Turbo hear only the submit that goes out.
     listen(window, 'submit', (event) => event.target === form.element && this.#hear(event as SubmitEvent), signal)
     record.subscribe(this.#follow, { signal })

@@ -116,6 +116,10 @@ test.describe('classic posts', () => {
     await ann.reads('You have unsaved changes')
     await scene.isStored({}, 0)
     await ann.enter({ credit_limit: 7 })
+    // The POST is slow, so her draft gets the app's value meanwhile.
+    const tab = await ann.newTab()
+    await tab.openList()
+    await scene.beforePost(ann, () => tab.hasDraft('[credit_limit]":5'))
     await ann.save()
     await scene.isSaved(ann, { phone: '555 111', credit_limit: 5 })
   })
