@@ -90,6 +90,7 @@ test('[W10] a logout on the phone frees its lock, and leaves the desk alone, who
   await expect.poll(() => directLinksOf(bens)).toBe(2)
   await lock(desk, 'first')
   await lock(phone, 'second')
+  await expect(phone.getByText('2 here: Ann (you), Ben')).toHaveCount(1)
 
   await app.logIn(desk.context(), 'renewed', ann)
   for (const session of ['desk', 'phone']) app.sessions.delete(session)
