@@ -100,7 +100,7 @@ describe('the POST of her open form', () => {
     const [{ form }, page] = [parse(html, names), parse(loaded, names)]
     const data = new FormData(form)
     change(form, data)
-    fill(data, { open: readForm(form, names), page, values: page.values, stamps: ['_token'], hasGaps: false })
+    fill(data, { open: readForm(form, names), page, values: page.values, stamps: ['_token'], own: [], hasGaps: false })
     return textsOf(data)
   }
 

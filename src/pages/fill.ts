@@ -14,11 +14,13 @@ export interface Filling {
   readonly values: Values
   /** The hidden controls that get the loaded page's values. */
   readonly stamps: readonly string[]
+  /** Those that keep the values of the open form. */
+  readonly own: readonly string[]
   /** True if the form hides a row, whose number would be missing. */
   readonly hasGaps: boolean
 }
 
-export function fill(data: FormData, { open, page, values, stamps, hasGaps }: Filling): void {
+export function fill(data: FormData, { open, page, values, stamps, own, hasGaps }: Filling): void {
   const body = bodyOf(page, values)
   const shown = withoutTicked(open.values)
   function replace(isMeant: (name: string) => boolean): void {
@@ -49,7 +51,7 @@ export function fill(data: FormData, { open, page, values, stamps, hasGaps }: Fi
   for (const [key, value] of Object.entries(values)) {
     const isShown = key in shown ? isAlike(shown[key], value) : !isListKey(key) && isAlike(page.values[key], value)
     if (!isListKey(key)) {
-      if (!isShown) replace((name) => name === key)
+      if (!isShown && !own.includes(key)) replace((name) => name === key)
     } else if (!isShown || hasGaps || !hasNumbersOf(page, open, key)) replaceRows(key)
   }
 }

@@ -62,11 +62,12 @@ export class Outgoing {
 
     /** What the app's listeners have put into the form during its submit. */
     function lateIn({ values: now }: Reading): Values {
-      const isNew = (field: string): boolean => !form.isEditor(field) || !form.hasHad(field, now[field])
+      const isNew = (field: string): boolean => !form.covered.isEditor(field) || !form.covered.hasHad(field, now[field])
       return only(now, differences(before, now).filter(isNew))
     }
     const check = (event: Event): void => {
-      const isStale = (field: string): boolean => form.isEditor(field) && !form.hasHad(field, page?.values[field])
+      const isStale = (field: string): boolean =>
+        form.covered.isEditor(field) && !form.covered.hasHad(field, page?.values[field])
       if (!page || event.defaultPrevented || !Object.keys(lateIn(form.read())).some(isStale)) return
       event.preventDefault()
       waiting.abort()
@@ -76,10 +77,10 @@ export class Outgoing {
       const open = form.read(true)
       const late = lateIn(open)
       const all = applied(values, withoutTicked(only(before, Object.keys(late))), withoutTicked(late))
-      const { stamps, hasGaps } = form
+      const { stamps, own, hasGaps } = form
       setTimeout(() => waiting.abort())
       this.#note(button, { page, values: all, mine: { ...mine, ...late } }, late)
-      return { open, values: all, stamps, hasGaps }
+      return { open, values: all, stamps, own, hasGaps }
     }
     const correct = (data: FormData): void => {
       filling ??= leave()

@@ -7,8 +7,9 @@ import { type Control, isControl, listen } from '../records/form/page.js'
 import type { Naming } from '../records/form/plain-entries.js'
 import { PlainForm } from '../records/form/plain-form.js'
 import { isListKey } from '../records/paths.js'
-import { differences, isAlike, only, type Values } from '../records/values.js'
+import type { Values } from '../records/values.js'
 import { followChoosers } from './choosers.js'
+import { Covered } from './covered.js'
 import { type Arrival, Early, hasDefault, reset } from './early.js'
 import { isStamp, type Names, startOf } from './names.js'
 import { offer } from './options.js'
@@ -18,6 +19,7 @@ import { DrawnRows } from './rows.js'
 export class RenderedForm implements Adapter {
   readonly page: string | undefined
   readonly element: HTMLFormElement
+  readonly covered: Covered
   /** Gives the options that the record and her draft need. */
   choices: () => readonly Choice[] = () => []
   readonly #naming: Naming
@@ -25,12 +27,8 @@ export class RenderedForm implements Adapter {
   readonly #rows: DrawnRows
   readonly #early: Early
   /** The hidden controls that the page's scripts have filled, as with a time zone. They post as they are. */
-  readonly #own = new Set<string>()
+  readonly #own = new Map<string, string>()
   readonly #stamps: Map<Control, string>
-  /** The last value of each field that the form has had by itself. */
-  #seen: Values
-  /** The value of the record or her draft for which each of those stands. An editor spells a text in its own way. */
-  #known: Values = {}
   #isFilled = false
   #isLocked = false
 
@@ -43,7 +41,7 @@ export class RenderedForm implements Adapter {
     followChoosers(element, signal)
     this.#plain = new PlainForm(element, signal, this.#naming)
     this.#rows = new DrawnRows(element, this.#plain)
-    this.#seen = this.read().values
+    this.covered = new Covered(element, this.read().values)
     this.#stamps = new Map(controlsOf(element).flatMap((one) => (isStamp(one) ? [[one, one.value]] : [])))
     // Such a link is a widget's button, which no attribute disables.
     const refuse = (event: Event): void => {
@@ -56,6 +54,7 @@ export class RenderedForm implements Adapter {
   }
 
   readonly takes = (control: Control): boolean => this.#naming.takes(control)
+  readonly seenBefore = (change: Change): Values => this.covered.seenBefore(change)
   readonly hasStrays = (): boolean => this.#plain.hasStrays()
   readonly get = (): Values => this.#plain.get()
   readonly setBase = (base: Values): void => this.#plain.setBase(base)
@@ -67,6 +66,10 @@ export class RenderedForm implements Adapter {
     return [...this.#stamps].flatMap(([{ name, value }, first]) => (value === first ? name : []))
   }
 
+  get own(): string[] {
+    return [...this.#own.keys()]
+  }
+
   get hasGaps(): boolean {
     return this.#rows.hasHidden
   }
@@ -74,9 +77,12 @@ export class RenderedForm implements Adapter {
   /** True if it posts a value that no draft has, so that only the browser can post it. */
   get hasMore(): boolean {
     const controls = controlsOf(this.element)
-    const isCustom = ({ localName, name }: Control): boolean => localName.includes('-') && !this.#onlyOf(name)
-    const isChanged = (one: Control): boolean => isPrivate(one, new Set()) && isControl(one) && !hasDefault(one)
-    return controls.some((one) => isUnstorable(one) || this.isEditor(one) || isCustom(one) || isChanged(one))
+    const isCustom = ({ localName, name }: Control): boolean => localName.includes('-') && !this.covered.controlOf(name)
+    const isChanged = (one: Control): boolean =>
+      this.#own.has(one.name)
+        ? this.#own.get(one.name) !== one.value
+        : isPrivate(one, new Set()) && isControl(one) && !hasDefault(one)
+    return controls.some((one) => isUnstorable(one) || this.covered.isEditor(one) || isCustom(one) || isChanged(one))
   }
 
   /** What the controls have now. */
@@ -90,62 +96,23 @@ export class RenderedForm implements Adapter {
     offer(this.element, this.choices())
     this.#plain.set(values, base)
     this.unlocked(() => this.#rows.draw(values, lacking))
-    // The rows that have just come lack them too.
+    // The rows that have just come lack them too, and choose them at the next look.
     offer(this.element, this.choices())
     this.#plain.hasStrays()
   }
 
   takeEarly(saved: Values): Change {
     for (const { name, type, value } of controlsOf(this.element))
-      if (type === 'hidden' && value && saved[name] === '' && this.#seen[name] === value) this.#own.add(name)
+      if (type === 'hidden' && value && saved[name] === '' && this.covered.hasHad(name, value))
+        this.#own.set(name, value)
     const now = this.read().values
     const change = this.#early.changeOf(now, saved)
-    this.#seen = now
-    this.#known = {
-      ...saved,
-      ...only(
-        now,
-        Object.keys(now).filter((field) => this.isEditor(field)),
-      ),
-      ...change.to,
-    }
+    this.covered.begin(saved, now, change.to)
     // After Back, a browser puts the row that she has added and saved into the form's blank one.
     const lists = Object.keys(now).filter((key) => isListKey(key) && !(key in change.to))
     for (const control of controlsOf(this.element))
       if (lists.some((key) => control.name.startsWith(startOf(key)))) reset(control)
     return change
-  }
-
-  /** An editor that covers its control, as TinyMCE and Trix do, goes on from its own text. */
-  seenBefore({ from, to }: Change): Values {
-    const fields = differences(from, to)
-    const seen = fields.flatMap((field) => {
-      const control = this.#onlyOf(field)
-      if (!control || (control.type !== 'hidden' && !this.isEditor(control))) return []
-      if (!this.hasHad(field, to[field])) return [[field, this.#known[field]]]
-      // An editor repeats its text at a click, while another widget may have followed and gone back.
-      const isRepeated = this.isEditor(control) || document.querySelector(`[input="${CSS.escape(control.id)}"]`)
-      return isRepeated ? [[field, to[field]]] : []
-    })
-    const changed = only(
-      to,
-      fields.filter((field) => !this.hasHad(field, to[field])),
-    )
-    this.#seen = { ...this.#seen, ...changed }
-    this.#known = { ...this.#known, ...changed }
-    return Object.fromEntries(seen)
-  }
-
-  /** True for a textarea that an editor covers, or its name. The editor may fill it only when the form is submitted. */
-  isEditor(field: Control | string): boolean {
-    const control = typeof field === 'string' ? this.#onlyOf(field) : field
-    const style = control?.localName === 'textarea' ? getComputedStyle(control) : undefined
-    return style?.display === 'none' || style?.visibility === 'hidden'
-  }
-
-  /** True if that is the last value which the field has had by itself. */
-  hasHad(field: string, value: unknown): boolean {
-    return isAlike(this.#seen[field], value)
   }
 
   lock(isLocked: boolean): void {
@@ -162,10 +129,5 @@ export class RenderedForm implements Adapter {
     } finally {
       this.lock(isLocked)
     }
-  }
-
-  #onlyOf(name: string): Control | undefined {
-    const [control, other] = controlsOf(this.element).filter((one) => one.name === name && isControl(one))
-    return other ? undefined : control
   }
 }

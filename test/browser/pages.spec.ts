@@ -167,6 +167,29 @@ test.describe('classic posts', () => {
     },
   )
 
+  story('a widget’s hidden field that was empty posts its last value after a refusal', async ({ scene }) => {
+    scene.job({ renewal: '' })
+    const ann = await scene.enter('ann')
+    await withScript(ann, (form) => {
+      const picker = form.querySelector('[type=date]') as HTMLInputElement
+      const hidden = Object.assign(document.createElement('input'), { type: 'hidden', name: picker.name })
+      hidden.value = picker.value
+      picker.removeAttribute('name')
+      picker.addEventListener('input', () => Object.assign(hidden, { value: picker.value }))
+      picker.after(hidden)
+    })
+    await ann.open(scene.id)
+    await ann.enter({ name: '' })
+    await ann.page.getByLabel('Renewal').fill('2031-01-01')
+    await ann.press('Save')
+    await expect(ann.nameError).toBeVisible()
+    await ann.reads('You have unsaved changes')
+    await ann.enter({ name: 'Renamed' })
+    await ann.page.getByLabel('Renewal').fill('2032-02-02')
+    await ann.save()
+    await scene.isSaved(ann, { name: 'Renamed', renewal: '2032-02-02' }, 2)
+  })
+
   for (const [title, typed, saved] of [
     ['keeps a colleague’s text that it does not show', fresh.notes, 'Orders each spring.\nPrefers a visit.'],
     ['merges her text', fresh.notes.replace('spring', 'autumn'), 'Orders each autumn.\nPrefers a visit.'],
