@@ -36,6 +36,10 @@ export function addressOfForm(form: HTMLFormElement, named: string): string {
   return address
 }
 
+/** How the browser has come to this page. */
+export const navigationOf = (): PerformanceNavigationTiming | undefined =>
+  performance.getEntriesByType('navigation')[0] as PerformanceNavigationTiming | undefined
+
 /** True for a page that asks for a password, and has no record. */
 export function isLogin(page: Document): boolean {
   return markedIn(page).size === 0 && [...page.forms].some(isLoginForm)

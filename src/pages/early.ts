@@ -4,6 +4,7 @@ import type { Change } from '../records/form/judge.js'
 import { type Control, isControl, listen } from '../records/form/page.js'
 import { isPicked, stateOf } from '../records/form/plain-field.js'
 import { differences, only, type Values } from '../records/values.js'
+import { navigationOf } from './address.js'
 
 /** How the form has come. */
 export interface Arrival {
@@ -44,7 +45,7 @@ function hasUsed(form: HTMLFormElement): boolean {
   if (isControl(focused) && focused.form === form && !focused.autofocus) return true
   if (PerformanceObserver.supportedEntryTypes.includes('first-input'))
     return performance.getEntriesByType('first-input').length > 0
-  return (performance.getEntriesByType('navigation')[0] as PerformanceNavigationTiming | undefined)?.type === 'navigate'
+  return navigationOf()?.type === 'navigate'
 }
 
 function asRendered(form: HTMLFormElement): HTMLFormElement {

@@ -4,11 +4,11 @@ import type { Loaded } from '../records/backend.js'
 import type { Attempt, Draft } from '../records/draft.js'
 import type { Parts } from '../records/record.js'
 import { decode, encode } from '../records/values.js'
-import { addressOf, isLogin } from './address.js'
+import { addressOf, isLogin, navigationOf } from './address.js'
 import { type Answer, settled } from './outcome.js'
 
 const key = 'comity:post'
-/** A POST is over after so long, and its answer no longer tells who has changed the record, ms. */
+/** So long after a POST's answer, or after a POST whose answer no page has seen, others may have changed the record, ms. */
 const overAfter = 60_000
 /** A page that is still there so long after its POST takes her Save again, ms. She may have stopped the browser. */
 const outFor = 10_000
@@ -16,6 +16,7 @@ const outFor = 10_000
 /** In `sessionStorage`. */
 interface Post {
   readonly id: string
+  /** The time of the POST, and then that of its answer, ms since 1970. */
   readonly at: number
   /** True if a stored draft has what was posted. */
   readonly isStored: boolean
@@ -36,9 +37,10 @@ export class Posts {
     this.#parts = parts
     this.#place = place.catch(() => {})
     parts.backend.answered.add((id, record) => record && this.#settle(id, record), parts.signal)
-    const [navigation] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[]
-    const isRedirect = navigation?.type === 'navigate' && navigation.redirectCount > 0 && !isLogin(document)
-    this.#answer(navigation?.type === 'back_forward' ? 'unknown' : isRedirect ? 'redirect' : 'page')
+    const navigation = navigationOf()
+    // The load of an answer begins with its POST, however long the upload takes.
+    const isAnswer = navigation?.type === 'navigate' && performance.timeOrigin - (this.#last?.at ?? 0) < outFor
+    this.#answer(!isAnswer ? 'unknown' : navigation.redirectCount > 0 && !isLogin(document) ? 'redirect' : 'page')
     addEventListener('pageshow', ({ persisted }) => {
       if (!persisted) return
       this.#last = decode(readText('sessionStorage', key)) as Post | undefined
@@ -60,9 +62,8 @@ export class Posts {
     const post = this.#isOut ? this.#last : this.#answered
     this.#answered = undefined
     if (post?.id === id) return !post.isStored
-    const [navigation] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[]
     const from = document.referrer && addressOf(document.referrer)
-    return isFirst && navigation?.type === 'navigate' && (from === id || from === addressOf(location.href))
+    return isFirst && navigationOf()?.type === 'navigate' && (from === id || from === addressOf(location.href))
   }
 
   /** The form is posting now. Resolves if the page is still there after the answer, as with htmx and Turbo. */
@@ -103,10 +104,6 @@ export class Posts {
     return this.#parts.surroundings.clock.now().wall
   }
 
-  #isOver(at: number): boolean {
-    return this.#now - at > overAfter
-  }
-
   #store(post: Post): void {
     this.#last = post
     keepText('sessionStorage', key, encode(post))
@@ -116,7 +113,7 @@ export class Posts {
     const post = this.#last
     this.#endOut()
     if (!post || post.answer) return
-    this.#store({ ...post, answer })
+    this.#store({ ...post, answer, at: this.#now })
     this.#answered = answer === 'unknown' ? undefined : post
     // The server may have saved what no draft has.
     if (!post.isStored) this.#parts.company.tellChanged({ key: post.id, version: null })
@@ -128,8 +125,8 @@ export class Posts {
     const post = postOf(draft)
     if (!draft || !post?.postedAt || draft.due) return
     const { answer, at = 0 } = this.#last?.id === id ? this.#last : {}
-    const isOver = this.#isOver(post.postedAt)
     const isAnswered = answer !== undefined && at >= post.postedAt
+    const isOver = this.#now - (isAnswered ? at : post.postedAt) > overAfter
     const rest = settled(draft, post, values, isAnswered && !isOver ? answer : 'unknown', isOver || isAnswered)
     if (rest === draft) return
     drafts.set(id, rest)

@@ -85,6 +85,27 @@ test.describe('classic posts', () => {
     },
   )
 
+  story('a POST that takes minutes, as a long upload does, ends its draft', async ({ scene }) => {
+    const ann = await scene.opens('ann')
+    const tab = await ann.newTab()
+    await tab.openList()
+    await ann.enter({ credit_limit: 999 })
+    await ann.hasDraft('999')
+    await scene.beforePost(ann, async () => {
+      await tab.hasDraft('postedAt')
+      await tab.page.evaluate(() => {
+        for (const [key, text] of Object.entries(localStorage))
+          if (key.startsWith('comity:draft/'))
+            localStorage.setItem(
+              key,
+              text.replace(/(?<="postedAt":)\d+/, (at: string) => `${+at - 300_000}`),
+            )
+      })
+    })
+    await ann.save()
+    await scene.isSaved(ann, { credit_limit: 999 })
+  })
+
   story('a refusal that redirects ends no draft', async ({ scene }) => {
     const ann = await scene.annTypes()
     const back = { status: 303, headers: { location: scene.path } }
