@@ -48,7 +48,7 @@ const isolated = [
 
 const inJsdom = findTests(/@vitest-environment jsdom/).map((file) => normalizePath(join(root, file)))
 
-/** The settings of a project in which Node loads `src`, except for tests and their helpers: see `test/native.ts`. */
+/** The settings of a project in which Node loads `src` and the random runs, except for tests and their helpers: see `test/native.ts`. */
 const native = {
   setupFiles: ['test/native.ts'],
   env: { COMITY_SIMPLE_PEER: await cacheSimplePeer() },
@@ -56,6 +56,7 @@ const native = {
     deps: {
       external: [
         new RegExp(`^${normalizePath(join(root, 'src')).replace(/\W/g, '\\$&')}(?!.*/test-)/.*(?<!\\.test)\\.ts$`),
+        /\/test\/simulation\/((checkers|doubles|faults|linearizability|nights|users)\/[\w-]+|index|plan|run)\.ts$/,
       ],
     },
   },

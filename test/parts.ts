@@ -90,10 +90,10 @@ export const onlyInAllFiles: readonly string[] = [
   // Further builds of the first visit that `first-visit.test.ts` shows.
   'test/package/first-builds.test.ts',
   // They test the checkers, and not the product.
-  'src/simulation/linearizability/check.test.ts',
   'test/browser-chaos/judge.test.ts',
   'test/released/mixed-game-fails.test.ts',
   'test/simulation/days/judge.test.ts',
+  'test/simulation/linearizability/check.test.ts',
   'test/simulation/linearizability.test.ts',
   'test/simulation/planted-in-games.test.ts',
   'test/simulation/planted.test.ts',

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Operation } from '../../src/simulation/linearizability/history.js'
+import type { Operation } from '../simulation/linearizability/history.js'
 import { judge } from './judge.js'
 
 type Mode = 'exclusive' | 'shared'

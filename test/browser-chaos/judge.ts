@@ -2,8 +2,8 @@
  * Checks a history against the library's guarantees. The simple checks give clearer messages than
  * the search for a linearization, and still work where that search gives up.
  */
-import { checkHistory } from '../../src/simulation/linearizability/check.js'
-import type { Operation } from '../../src/simulation/linearizability/history.js'
+import { checkHistory } from '../simulation/linearizability/check.js'
+import type { Operation } from '../simulation/linearizability/history.js'
 
 /** A hold as its page saw it. */
 interface Hold {

@@ -1,8 +1,8 @@
 /** One run: plays the script, ends all faults, waits for the room, and judges its history. */
 import { setTimeout } from 'node:timers/promises'
 import { clock, reasonOf, until, within } from '../../bench/waiting.js'
-import type { Operation } from '../../src/simulation/linearizability/history.js'
 import { Witness } from '../browser/witness.js'
+import type { Operation } from '../simulation/linearizability/history.js'
 import { judge } from './judge.js'
 import type { PageState } from './page/protocol.js'
 import { writeScript } from './script.js'

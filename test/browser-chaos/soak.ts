@@ -5,7 +5,7 @@ import process from 'node:process'
 import { ensureChromium } from '../../scripts/chromium.js'
 import { readOptions } from '../../scripts/command-line.js'
 import { root } from '../../scripts/tree.js'
-import { writeHistory } from '../../src/simulation/linearizability/history.js'
+import { writeHistory } from '../simulation/linearizability/history.js'
 import { type RunResult, runChaos } from './run.js'
 import { openSite } from './site.js'
 

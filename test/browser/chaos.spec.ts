@@ -1,8 +1,8 @@
 import { rm } from 'node:fs/promises'
 import { findChromium } from '../../scripts/chromium.js'
-import { writeHistory } from '../../src/simulation/linearizability/history.js'
 import { runChaos } from '../browser-chaos/run.js'
 import { openSite } from '../browser-chaos/site.js'
+import { writeHistory } from '../simulation/linearizability/history.js'
 import { expect, onlyInAll, test } from './kit.js'
 
 // The short form of `npm run soak:browser`: how long faults go on, and how many of them must come true. Few: the machine may be busy.

@@ -1,5 +1,5 @@
-import { checkHistory } from '../../src/simulation/linearizability/check.js'
-import { writeHistory } from '../../src/simulation/linearizability/history.js'
+import { checkHistory } from '../simulation/linearizability/check.js'
+import { writeHistory } from '../simulation/linearizability/history.js'
 import { expect, type Tab, test } from './kit.js'
 import type { Told } from './pages/users.js'
 import { Witness } from './witness.js'

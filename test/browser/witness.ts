@@ -1,5 +1,5 @@
-import type { Operation } from '../../src/simulation/linearizability/history.js'
-import { type Recorded, Recorder } from '../../src/simulation/linearizability/recorder.js'
+import type { Operation } from '../simulation/linearizability/history.js'
+import { type Recorded, Recorder } from '../simulation/linearizability/recorder.js'
 import type { Told } from './pages/users.js'
 
 /** The clocks of tabs are one, but each rounds for itself. */

@@ -127,11 +127,7 @@ describe('the tarball', () => {
   })
 
   it('has no file that no entry reaches', () => {
-    const unreached = [
-      'simulation/linearizability/history.js',
-      'network/simple-peer-stand-ins.js',
-      'bridge/worker.d.ts',
-    ]
+    const unreached = ['network/simple-peer-stand-ins.js', 'bridge/worker.d.ts']
     expect(unreached.filter((file) => !existsSync(join(root, 'src', file.replace(/\.(d\.ts|js)$/, '.ts'))))).toEqual([])
     expect(files.filter((file) => unreached.includes(file.slice('dist/'.length)))).toEqual([])
   })

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { RoomQueue } from '../../src/client/queue.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { scopeOf } from '../../src/simulation/users/user-tools.js'
+import { scopeOf } from '../simulation/users/user-tools.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
 const manual = 'docs/guide/queues.md'

@@ -4,13 +4,13 @@
  */
 import { ComityError } from '../../src/client/errors.js'
 import { GameError, type Replicated, type ReplicateOptions } from '../../src/reducer/index.js'
-import { GamesChecker, type Player } from '../../src/simulation/checkers/games.js'
 import { settled } from '../../src/simulation/doubles/macrotask.js'
 import { Prng } from '../../src/simulation/doubles/prng.js'
-import { seedCrypto } from '../../src/simulation/doubles/seeded-crypto.js'
 import { Trace } from '../../src/simulation/doubles/trace.js'
 import { Violation, World } from '../../src/simulation/doubles/world.js'
-import { type Dice, type Match, type Move, rulesOf, type Step } from '../../src/simulation/nights/night-rules.js'
+import { GamesChecker, type Player } from '../simulation/checkers/games.js'
+import { seedCrypto } from '../simulation/doubles/seeded-crypto.js'
+import { type Dice, type Match, type Move, rulesOf, type Step } from '../simulation/nights/night-rules.js'
 import { type MixedPage, MixedRoom, type PeerCode } from './mixed-room.js'
 
 export interface Versions {

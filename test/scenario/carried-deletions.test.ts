@@ -3,8 +3,8 @@
  * changes, yet the checker of the nights has to tell this from a lost write.
  */
 import { describe, expect, it } from 'vitest'
-import { LastingChecker } from '../../src/simulation/checkers/lasting.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { LastingChecker } from '../simulation/checkers/lasting.js'
 import { abroad, allInOne, ready, set, storeOf, visit } from './apart.js'
 import { Story } from './story.js'
 

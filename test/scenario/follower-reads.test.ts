@@ -1,8 +1,8 @@
 /** What a follower's read takes among two and three browsers, and that it misses no write (R3). */
 import { describe, expect, it } from 'vitest'
-import { checkHistory } from '../../src/simulation/linearizability/check.js'
-import { Recorder } from '../../src/simulation/linearizability/recorder.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { checkHistory } from '../simulation/linearizability/check.js'
+import { Recorder } from '../simulation/linearizability/recorder.js'
 import { distantRoom } from './distant-room.js'
 
 const roundTrip = 100

@@ -3,11 +3,11 @@
  * come from `src/simulation/branches.ts`, the faults and the checkers. Features of the core that no
  * host uses (priorities, lease reads, recovery) are covered by `src/raft/chaos.test.ts`.
  */
-import { attentions } from '../../src/simulation/faults/attention.js'
-import { allFaults } from '../../src/simulation/faults/faults.js'
-import { keeperFaults } from '../../src/simulation/faults/keeper.js'
-import { allRoomFaults } from '../../src/simulation/faults/room-faults.js'
-import { schisms } from '../../src/simulation/faults/schism.js'
+import { attentions } from './faults/attention.js'
+import { allFaults } from './faults/faults.js'
+import { keeperFaults } from './faults/keeper.js'
+import { allRoomFaults } from './faults/room-faults.js'
+import { schisms } from './faults/schism.js'
 
 export const faults: readonly string[] = [
   ...[allFaults, allRoomFaults].flatMap((weights) => Object.keys(weights).map((kind) => `fault ${kind}`)),

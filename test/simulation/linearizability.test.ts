@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
-import { checkHistory } from '../../src/simulation/linearizability/check.js'
-import { readHistory, writeHistory } from '../../src/simulation/linearizability/history.js'
-import { Recorder } from '../../src/simulation/linearizability/recorder.js'
-import { runSeed } from '../../src/simulation/run.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { Story, withLease } from '../scenario/story.js'
+import { checkHistory } from './linearizability/check.js'
+import { readHistory, writeHistory } from './linearizability/history.js'
+import { Recorder } from './linearizability/recorder.js'
 import { plantedBugs } from './planted.js'
+import { runSeed } from './run.js'
 
 it('a run without bugs has a linearizable history, which survives writing and reading', async () => {
   const { history, undecided } = await runSeed(3)

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { runNights } from '../../src/simulation/nights/nights.js'
 import { inTurns, range } from '../thorough.js'
+import { runNights } from './nights/nights.js'
 
 /** A seed takes one to three seconds of one core, and more with a game. */
 const weeks = range(40, 1)

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { runNights } from '../../src/simulation/nights/nights.js'
 import { inTurns, isFull, isThorough, range } from '../thorough.js'
+import { runNights } from './nights/nights.js'
 
 /** A seed takes one to three seconds of one core, and up to ten with guests. Planted bugs need week 7. */
 const inCi = [5, 7, 8]

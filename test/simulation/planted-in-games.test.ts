@@ -2,10 +2,10 @@ import { expect, it } from 'vitest'
 import { visitOn } from '../../src/guests/guest/visit.js'
 import { type Guest, serveGuests } from '../../src/guests/index.js'
 import { ActionRefusedError, replicate } from '../../src/reducer/index.js'
-import type { OpenGame } from '../../src/simulation/nights/night-games.js'
-import type { OpenVisit } from '../../src/simulation/nights/night-guests.js'
-import type { Match, MatchView, Step } from '../../src/simulation/nights/night-rules.js'
-import { runNights } from '../../src/simulation/nights/nights.js'
+import type { OpenGame } from './nights/night-games.js'
+import type { OpenVisit } from './nights/night-guests.js'
+import type { Match, MatchView, Step } from './nights/night-rules.js'
+import { runNights } from './nights/nights.js'
 
 /** A reducer whose members `change` replaces. */
 const withMembers =

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { runSeed } from '../../src/simulation/run.js'
 import { inTurns, range } from '../thorough.js'
 import { plantedBugs } from './planted.js'
+import { runSeed } from './run.js'
 
 /** Each run plants the bugs that show within this many seeds. The others take up to a minute each, so they take turns. */
 const seedsMax = 20

@@ -3,9 +3,8 @@
  * service or the port between page and worker, so no file of the product changes.
  */
 
-import type { FaultWeights } from '../../src/simulation/faults/faults.js'
 import type { Surgery } from '../../src/simulation/simulation.js'
-import type { WorkloadOptions } from '../../src/simulation/users/workload.js'
+import type { FaultWeights } from './faults/faults.js'
 import {
   alwaysAccepting,
   bookUnguarded,
@@ -40,6 +39,7 @@ import {
   swappingCommands,
   wallClockOnly,
 } from './planted-in-platform.js'
+import type { WorkloadOptions } from './users/workload.js'
 
 export interface PlantedBug {
   readonly name: string

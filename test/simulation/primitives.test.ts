@@ -1,8 +1,8 @@
 /** `test/mutations` plants bugs in these primitives, to show that their models find them. */
 import { expect, it } from 'vitest'
 import { CoverageTable } from '../../src/simulation/doubles/coverage.js'
-import { runSeed } from '../../src/simulation/run.js'
-import { allPrimitives } from '../../src/simulation/users/workload.js'
+import { runSeed } from './run.js'
+import { allPrimitives } from './users/workload.js'
 
 const situations = [
   'election leader beaten',

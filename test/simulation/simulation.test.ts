@@ -1,12 +1,12 @@
 import { availableParallelism } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import { CoverageTable } from '../../src/simulation/doubles/coverage.js'
-import { defects } from '../../src/simulation/faults/minority.js'
-import { drawPlan } from '../../src/simulation/plan.js'
-import { runSeed } from '../../src/simulation/run.js'
-import { allPrimitives } from '../../src/simulation/users/workload.js'
 import { isThorough } from '../thorough.js'
 import { branches, faults } from './coverage.js'
+import { defects } from './faults/minority.js'
+import { drawPlan } from './plan.js'
+import { runSeed } from './run.js'
+import { allPrimitives } from './users/workload.js'
 
 /** A seed takes about two seconds of one core. 300 are enough to meet every fault and branch. */
 const seeds = Array.from({ length: isThorough ? 300 : 2 }, (_, i) => i + 1)
