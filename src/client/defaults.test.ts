@@ -2,14 +2,14 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { mailbox } from '../mailbox/index.js'
 import { createNodeRooms } from '../node/rooms.js'
-import { createNetwork } from '../testing/index.js'
+import { createRepeatingNetwork } from '../testing/test-repeating.js'
 import { checkJoin } from './options.js'
 
 const dated = { defaults: '2027-02', onWaiting() {} } as const
 const mailed = { signaling: 'wss://a.example', mailbox: mailbox('wss://a.example') }
 
 function open() {
-  const network = createNetwork()
+  const network = createRepeatingNetwork()
   onTestFinished(() => network.close())
   return network
 }
@@ -61,7 +61,7 @@ it('quick updates travel as fewer writes, unless batch is false', async () => {
 })
 
 it("a slider's updates keep up with the hand, so a tab that closes a second later loses none", async () => {
-  const network = createNetwork({ latency: 50 })
+  const network = createRepeatingNetwork({ latency: 50 })
   onTestFinished(() => network.close())
   const [ann, page] = [await network.page().join('room'), network.page()]
   const { store } = await page.join('room')
@@ -76,7 +76,7 @@ it("a slider's updates keep up with the hand, so a tab that closes a second late
 })
 
 it("a newcomer's first append keeps the list", async () => {
-  const network = createNetwork({ latency: 50 })
+  const network = createRepeatingNetwork({ latency: 50 })
   onTestFinished(() => network.close())
   const ann = await network.page().join('room')
   await ann.variable('list').set(['tea', 'milk'])

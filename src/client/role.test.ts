@@ -1,10 +1,11 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { Room } from '../index.js'
-import { createNetwork, type TestNetwork } from '../testing/index.js'
+import type { TestNetwork } from '../testing/index.js'
+import { createRepeatingNetwork } from '../testing/test-repeating.js'
 
 let network: TestNetwork
 beforeEach(() => {
-  network = createNetwork()
+  network = createRepeatingNetwork()
 })
 afterEach(() => network.close())
 

@@ -3,11 +3,12 @@ import { onTestFinished } from 'vitest'
 import type { ComityError } from '../client/errors.js'
 import type { JoinOptions } from '../client/options.js'
 import { createSecret } from '../client/secret.js'
-import { createNetwork, type NetworkOptions } from '../testing/index.js'
+import type { NetworkOptions } from '../testing/index.js'
+import { createRepeatingNetwork } from '../testing/test-repeating.js'
 import { type GuestWaiting, serveGuests, type VisitOptions } from './index.js'
 
 export async function createParty(options: NetworkOptions = {}) {
-  const network = createNetwork({ latency: 10, ...options })
+  const network = createRepeatingNetwork({ latency: 10, ...options })
   const secret = await createSecret('party')
   onTestFinished(() => network.close())
 

@@ -2,11 +2,11 @@
 import { expect, it, vi } from 'vitest'
 import { serveGuests } from '../guests/index.js'
 import { createSecret } from '../index.js'
-import { createNetwork } from '../testing/index.js'
+import { createRepeatingNetwork } from '../testing/test-repeating.js'
 import { inspect } from './index.js'
 
 it("runs in an app's unit tests, and gives each room a place of its own in the corner", async () => {
-  await using network = createNetwork()
+  await using network = createRepeatingNetwork()
   const page = network.page()
   const [first, second] = [await page.join('first'), await page.join('second')]
   const roots = () => [...document.body.children].map((host) => host.shadowRoot?.querySelector<HTMLElement>('.root'))
@@ -22,7 +22,7 @@ it("runs in an app's unit tests, and gives each room a place of its own in the c
 })
 
 it('lists the guests of all members, with their names as text', async () => {
-  await using network = createNetwork()
+  await using network = createRepeatingNetwork()
   const secret = await createSecret('board')
   const [own, other] = [await network.page().join('board', { secret }), await network.page().join('board', { secret })]
   await network.page().visit(await serveGuests(other).invite({ user: 'joe', role: 'reader' }))

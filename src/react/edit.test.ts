@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { everyNth } from '../../test/thorough.js'
 import { editKey } from '../index.js'
 import { planWitnessedTrip } from '../mailbox/test-trip.js'
-import { createNetwork } from '../testing/index.js'
+import { createRepeatingNetwork } from '../testing/test-repeating.js'
 import { type EditView, RoomProvider, useEdit } from './index.js'
 import { render } from './test-render.js'
 
@@ -14,7 +14,7 @@ const options = { defaults: '2027-02', onWaiting() {} } as const
 
 /** Ann has the field. Ben and a third browser keep the majority without her. */
 async function open(idle?: number) {
-  const network = createNetwork({ latency: 20 })
+  const network = createRepeatingNetwork({ latency: 20 })
   onTestFinished(network.close)
   const enter = async (user: string) => {
     const page = network.page(user)

@@ -7,7 +7,8 @@ import { installed } from '../client/join.js'
 import { createSecret, type JoinOptions, type Lock, type Room } from '../index.js'
 import { mailbox } from '../mailbox/index.js'
 import { doublesOf } from '../testing/doubles.js'
-import { createNetwork, type TestNetwork, type TestPage } from '../testing/index.js'
+import type { TestNetwork, TestPage } from '../testing/index.js'
+import { createRepeatingNetwork } from '../testing/test-repeating.js'
 import {
   RoomProvider,
   useChannel,
@@ -31,7 +32,7 @@ let page: TestPage
 let complaints: unknown[]
 
 beforeEach(() => {
-  network = createNetwork()
+  network = createRepeatingNetwork()
   page = network.page('own')
   page.install()
   complaints = []

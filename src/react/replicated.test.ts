@@ -4,7 +4,8 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { writesOf } from '../client/entry-peer.js'
 import type { Room } from '../index.js'
 import { replicate } from '../reducer/index.js'
-import { createNetwork, type TestNetwork } from '../testing/index.js'
+import type { TestNetwork } from '../testing/index.js'
+import { createRepeatingNetwork } from '../testing/test-repeating.js'
 import { type ReplicatedView, RoomProvider, type UseReplicatedOptions, useObservable, useReplicated } from './index.js'
 import { eventually, render } from './test-render.js'
 
@@ -19,7 +20,7 @@ let complaints: unknown[]
 let view: ReplicatedView<number, number>
 
 beforeEach(async () => {
-  network = createNetwork()
+  network = createRepeatingNetwork()
   other = await network.page('other').join('r')
   await network.page('third').join('r')
   own = await network.page('own').join('r', { onWaiting: () => {} })

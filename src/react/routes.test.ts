@@ -4,7 +4,8 @@ import { Activity, createElement as h, type ReactNode, useEffect, useMemo, useSt
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Lock, Room } from '../index.js'
 import { type ActionContext, replicate } from '../reducer/index.js'
-import { createNetwork, type TestNetwork } from '../testing/index.js'
+import type { TestNetwork } from '../testing/index.js'
+import { createRepeatingNetwork } from '../testing/test-repeating.js'
 import { RoomProvider, useLock, useObservable, useReplicated, useVariable } from './index.js'
 import { render } from './test-render.js'
 
@@ -18,7 +19,7 @@ async function run<T>(promise: Promise<T>): Promise<T> {
 }
 
 beforeEach(async () => {
-  network = createNetwork()
+  network = createRepeatingNetwork()
   other = await run(network.page('other').join('r'))
   await run(network.page('third').join('r'))
   own = await run(network.page('own').join('r', { linger: 0, onWaiting() {} }))

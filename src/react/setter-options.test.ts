@@ -1,14 +1,14 @@
 // @vitest-environment jsdom
 import { createElement as h } from 'react'
 import { expect, it, onTestFinished } from 'vitest'
-import { createNetwork } from '../testing/index.js'
+import { createRepeatingNetwork } from '../testing/test-repeating.js'
 import { RoomProvider, useEdit, useReplicated, useStore, useVariable } from './index.js'
 import { eventually, render } from './test-render.js'
 
 const rules = { initial: 0, reduce: (sum: number, more: number) => sum + more }
 
 it("a setter refuses a lock and the store's options, and takes what an input passes beside its value", async () => {
-  const network = createNetwork()
+  const network = createRepeatingNetwork()
   onTestFinished(() => network.close())
   const room = await network.page().join('r')
   const lock = await room.locks.acquire('x')

@@ -4,7 +4,8 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { openRoom } from '../app/index.js'
 import { serveGuests } from '../guests/index.js'
 import { createSecret, editKey, type Room } from '../index.js'
-import { createNetwork, type TestNetwork, type TestPage } from '../testing/index.js'
+import type { TestNetwork, TestPage } from '../testing/index.js'
+import { createRepeatingNetwork } from '../testing/test-repeating.js'
 import { RoomProvider, useBarrier, useEdit, useEntries, usePresence, useStore, useVariables } from './index.js'
 import { eventually, render } from './test-render.js'
 
@@ -15,7 +16,7 @@ let other: Room
 
 beforeEach(async () => {
   vi.spyOn(console, 'error')
-  network = createNetwork()
+  network = createRepeatingNetwork()
   page = network.page()
   other = await network.page().join('r', { user: 'Ann' })
   await network.page().join('r')

@@ -3,7 +3,8 @@ import process from 'node:process'
 import { expect, it } from 'vitest'
 import { isThorough } from '../../test/thorough.js'
 import type { Room } from '../index.js'
-import { createNetwork, type TestPage } from '../testing/index.js'
+import type { TestPage } from '../testing/index.js'
+import { createRepeatingNetwork } from '../testing/test-repeating.js'
 import { randomOf } from './game/hash.js'
 import { type ActionContext, type Replicated, replicate } from './index.js'
 
@@ -33,7 +34,7 @@ const rounds = isThorough ? 500 : 120
 const cases = Array.from({ length: seeds }, (_, i) => [[i, 'pause'] as const, [i, 'continue'] as const]).flat()
 
 it.each(cases)('seed %i, with partition: %s', { timeout: 300_000 }, async (seed, partition) => {
-  await using network = createNetwork({ seed: `reducer ${seed}`, latency: 15 })
+  await using network = createRepeatingNetwork({ seed: `reducer ${seed}`, latency: 15 })
   const random = randomOf(`${seed} ${partition}`)
   const pick = <T>(all: readonly T[]): T => all[Math.floor(random() * all.length)] as T
   const seats = new Map<string, Seat>()

@@ -2,13 +2,14 @@ import { enableMapSet, produce } from 'immer'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { everyNth, isThorough } from '../../test/thorough.js'
 import { asStore, type JoinOptions, type Room } from '../index.js'
-import { createNetwork, type TestNetwork } from '../testing/index.js'
+import type { TestNetwork } from '../testing/index.js'
 import { fillStore } from '../testing/test-full-store.js'
+import { createRepeatingNetwork } from '../testing/test-repeating.js'
 import { ActionRefusedError, type Replicated, type ReplicateOptions, replicate } from './index.js'
 
 let network: TestNetwork
 beforeEach(() => {
-  network = createNetwork({ latency: 20 })
+  network = createRepeatingNetwork({ latency: 20 })
 })
 afterEach(() => network.close())
 
@@ -263,7 +264,7 @@ describe('checkpoints', () => {
     'keep up with ten pages that dispatch at each frame over slow lines',
     async () => {
       await network.close()
-      network = createNetwork({ latency: 125 })
+      network = createRepeatingNetwork({ latency: 125 })
       const pages = []
       for (const user of words(10)) pages.push(await open(user, sum))
       await network.settle()

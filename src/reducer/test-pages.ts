@@ -1,7 +1,8 @@
 /** Pages with a reducer in a simulated room, for the tests of this folder. */
 import { onTestFinished } from 'vitest'
 import type { JoinOptions, Room } from '../index.js'
-import { createNetwork, type TestNetwork, type TestPage } from '../testing/index.js'
+import type { TestNetwork, TestPage } from '../testing/index.js'
+import { createRepeatingNetwork } from '../testing/test-repeating.js'
 import { type Replicated, type ReplicateOptions, replicate } from './index.js'
 
 export interface Player<S, A> {
@@ -31,7 +32,7 @@ export function words(count: number, stem = 'w'): string[] {
 }
 
 export class Table {
-  readonly network: TestNetwork = createNetwork({ latency: 20 })
+  readonly network: TestNetwork = createRepeatingNetwork({ latency: 20 })
   readonly #options: JoinOptions
 
   /** Ends with the test. */

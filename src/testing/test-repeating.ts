@@ -22,7 +22,7 @@ const working = new Set<Promise<unknown>>()
  * Seeds `crypto` until the test ends. The pages' clocks do not start from the machine's. Virtual time passes by `advance`
  * and `settle`, and in equal steps while the test waits for anything but WebCrypto.
  */
-export function createRepeatingNetwork(options: NetworkOptions): TestNetwork {
+export function createRepeatingNetwork(options: NetworkOptions = {}): TestNetwork {
   draws ??= seedTest()
   const drift = draws.fork('drift')
   const network = createNetwork(options)

@@ -1,12 +1,12 @@
 /** Searches each byte that the table of examples/cards sends to a phone, before the link encrypts it. */
 import { createSecret } from 'comity'
-import { createNetwork } from 'comity/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { startDealer } from '../../examples/cards/src/dealer'
 import { allCards, type Card, fits, type Move, type Tickets, type View, version } from '../../examples/cards/src/rules'
 import { Link } from '../../src/guests/link.js'
 import { readMemberMessage } from '../../src/guests/messages.js'
 import { type GuestPort, guestPortKey } from '../../src/reducer/page/guest-port.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 
 /** Returns a function that gives what each user was sent since the last call. A link's first message names its user. */
 function tapLinks(): () => Map<string, string> {
@@ -27,7 +27,7 @@ function tapLinks(): () => Map<string, string> {
 }
 
 it('no phone is sent another hand, the deck, the seed or a ticket: in moves, refusals, a reload, a removal and a rematch', async () => {
-  const network = createNetwork()
+  const network = createRepeatingNetwork()
   onTestFinished(() => network.close())
   const takeSent = tapLinks()
   const dealer = await startDealer(await network.page().join('cards', { secret: await createSecret('cards') }))

@@ -1,7 +1,8 @@
 /** Taps on an example's page in jsdom. The page's own timers are fake, so a test decides how long after a change a tap comes. */
 import { act, cleanup, screen } from '@testing-library/react'
-import { createNetwork, type TestNetwork } from 'comity/testing'
+import type { TestNetwork } from 'comity/testing'
 import { onTestFinished, vi } from 'vitest'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 
 /** A second person's tap, or the second half of a slow double tap, comes this long after the first one, ms. */
 const lateBy = 400
@@ -22,7 +23,7 @@ declare const jsdom: { window: Window }
 
 /** The network and the page end with the test. */
 export function planTaps(): Taps {
-  const network = createNetwork()
+  const network = createRepeatingNetwork()
   // From Node 25 on, Node's own localStorage hides that of jsdom.
   vi.stubGlobal('localStorage', jsdom.window.localStorage)
   localStorage.clear()

@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import type { JoinOptions, Room } from '../../src/index.js'
 import { observeSaving } from '../../src/mailbox/index.js'
 import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
-import { createNetwork } from '../../src/testing/index.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import { abroad, allInOne, night, ready, set, storeOf, visit } from '../scenario/apart.js'
 import { formPage, typeInto } from './form-page.js'
 import {
@@ -134,7 +134,7 @@ it('each conflict is settled once, after a failing question and a reload, and th
 })
 
 it('a backup fills another room', async () => {
-  await using network = createNetwork()
+  await using network = createRepeatingNetwork()
   const { join } = network.page()
   const earlier = await network.page().join(guideRoom, guideOptions)
   await earlier.store.set('title', 'Trip')

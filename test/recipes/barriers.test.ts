@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { createNetwork } from '../../src/testing/index.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import { withLease } from '../scenario/story.js'
 import {
   blockOf,
@@ -56,7 +56,7 @@ it('an arrival ends with leave(), and stays over a reload', async () => {
 })
 
 it('two people who are online in turn play a round, and neither sees the open move', async () => {
-  await using network = createNetwork()
+  await using network = createRepeatingNetwork()
   async function visit(user: string, value: string) {
     const [tab, showRound] = [network.page(user), vi.fn()]
     const room = await tab.join(guideRoom, { ...guideOptions, user })

@@ -2,7 +2,8 @@ import { describe, expect, it, vi } from 'vitest'
 import { createSecret, type JoinOptions } from '../../src/index.js'
 import { mailbox } from '../../src/mailbox/index.js'
 import { type Replicated, replicate } from '../../src/reducer/index.js'
-import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
+import type { TestNetwork } from '../../src/testing/index.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import { everyNth } from '../thorough.js'
 import { blankPage, blockOf, evaluate, guideOptions, guideRoom, itRunsEveryBlock, loggedErrors } from './harness.js'
 import { nimProgram } from './nim.js'
@@ -41,7 +42,7 @@ async function begunNim(network: TestNetwork) {
 }
 
 it('the lobby seats each person once, a third one watches, and the game outlives its founder', async () => {
-  await using network = createNetwork()
+  await using network = createRepeatingNetwork()
   const ada = await nim(network, 'Ada')
   for (const text of ['Sit down', 'Sit down', 'Start']) await ada.press(text)
   expect([ada.board(), ada.hint()]).toEqual(['Players: Ada', 'A game needs two players'])
@@ -61,7 +62,7 @@ it('the lobby seats each person once, a third one watches, and the game outlives
 })
 
 it('no button takes the place of another, so the second half of a double tap does nothing', async () => {
-  await using network = createNetwork()
+  await using network = createRepeatingNetwork()
   const [ada, ben] = [await nim(network, 'Ada'), await nim(network, 'Ben')]
   for (const { press } of [ada, ben]) await press('Sit down')
   async function doubleTap({ inPlaces }: typeof ada, text: string): Promise<void> {
@@ -80,7 +81,7 @@ it('no button takes the place of another, so the second half of a double tap doe
 })
 
 it('the others play a new game without a player who has gone', async () => {
-  await using network = createNetwork()
+  await using network = createRepeatingNetwork()
   const [{ ada, ben }, cy] = [await begunNim(network), await nim(network, 'Cy')]
   ada.tab.close()
   ben.confirm.mockReturnValueOnce(false)
@@ -96,7 +97,7 @@ it.each(everyNth([false, true], 2, 1))(
   'the move of an offline phone counts in no later turn (reloaded: %s)',
   async (isReloaded) => {
     const errors = loggedErrors()
-    await using network = createNetwork()
+    await using network = createRepeatingNetwork()
     const { ada, ben } = await begunNim(network)
     const laptop = await nim(network, 'Ada', 'laptop')
     network.goOffline('Ada')
@@ -115,7 +116,7 @@ it.each(everyNth([false, true], 2, 1))(
 )
 
 it("a click on a waking laptop's old board counts in no later turn", async () => {
-  await using network = createNetwork()
+  await using network = createRepeatingNetwork()
   const { ada, ben } = await begunNim(network)
   const laptop = await nim(network, 'Ada', 'laptop')
   laptop.tab.freeze(30_000)
@@ -148,7 +149,7 @@ describe('a game with three days for a move', () => {
   }
 
   it('counts the days between visits', async () => {
-    await using network = createNetwork()
+    await using network = createRepeatingNetwork()
     const first = await visit(network, 'Ada', () => 0)
     await first.send('move')
     await first.leave()
@@ -165,7 +166,7 @@ describe('a game with three days for a move', () => {
   })
 
   it.each([false, true])('judges a move that was made offline in time (claimed first: %s)', async (isClaimed) => {
-    await using network = createNetwork()
+    await using network = createRepeatingNetwork()
     let today = 0
     const [ada, ben] = [await visit(network, 'Ada', () => today), await visit(network, 'Ben', () => today)]
     await ada.send('move')
@@ -211,7 +212,7 @@ async function party(network: TestNetwork, user: string, { isDeployed = false, h
 it.each(everyNth([true, false], 2))(
   'a party goes on while most phones are locked, and counts a late answer (mailbox: %s)',
   async (hasMailbox) => {
-    await using network = createNetwork()
+    await using network = createRepeatingNetwork()
     const open = (user: string) => party(network, user, { hasMailbox })
     const points = expect.any(Number)
     const [ada, ben, cy] = [await open('Ada'), await open('Ben'), await open('Cy')]
@@ -236,7 +237,7 @@ it.each(everyNth([true, false], 2))(
 )
 
 it('the answer of a phone without a network waits, and counts when the phone is back', async () => {
-  await using network = createNetwork()
+  await using network = createRepeatingNetwork()
   const [ada, ben, cy] = [await party(network, 'Ada'), await party(network, 'Ben'), await party(network, 'Cy')]
   await network.advance(3_000)
   network.goOffline('Cy')
@@ -253,7 +254,7 @@ it('the answer of a phone without a network waits, and counts when the phone is 
 })
 
 it('without a mailbox, a phone that plays on alone keeps its points through a deploy and a merge, and the others keep their round', async () => {
-  await using network = createNetwork()
+  await using network = createRepeatingNetwork()
   const open = (user: string, isDeployed = false) => party(network, user, { isDeployed, hasMailbox: false })
   const [ada, ben, cy] = [await open('Ada'), await open('Ben'), await open('Cy')]
   await network.settle()

@@ -15,7 +15,7 @@ import { type Records, recordsOf } from '../../src/records/index.js'
 import { RecordBanner, useRecord } from '../../src/records/react/index.js'
 import { peoplePrefix } from '../../src/shared/people.js'
 import { createSignalingServer, type SignalingServer } from '../../src/signaling/index.js'
-import { createNetwork } from '../../src/testing/index.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import { formPage, typeInto } from './form-page.js'
 import { blockOf, evaluate, guideOptions, guideRoom, itRunsEveryBlock } from './harness.js'
 
@@ -51,7 +51,7 @@ it('the server tells a page its login', async () => {
 
 it("Ben's form and list show that Ann edits, and her save keeps the change of a job", async () => {
   formPage(document)
-  const network = createNetwork()
+  const network = createRepeatingNetwork()
   onTestFinished(network.close.bind(network))
   let row = { values: { name: 'Alder', credit: 1 }, version: 1 }
   async function fetch(_url: string, { body }: RequestInit): Promise<Response> {

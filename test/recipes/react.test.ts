@@ -12,7 +12,8 @@ import * as comity from '../../src/index.js'
 import * as hooks from '../../src/react/index.js'
 import { eventually, render, type View } from '../../src/react/test-render.js'
 import { replicate } from '../../src/reducer/index.js'
-import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
+import type { TestNetwork } from '../../src/testing/index.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import { formPage, typeInto as type } from './form-page.js'
 import { blockOf, evaluate, guideOptions, guideRoom, itRunsEveryBlock } from './harness.js'
 
@@ -31,7 +32,7 @@ let other: comity.Room
 
 beforeEach(async () => {
   formPage(document)
-  network = createNetwork()
+  network = createRepeatingNetwork()
   const mine = network.page()
   mine.install()
   other = await network.page().join(guideRoom, guideOptions)

@@ -2,7 +2,8 @@ import { produce } from 'immer'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { JoinOptions } from '../../src/index.js'
 import { type Replicated, replicate } from '../../src/reducer/index.js'
-import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
+import type { TestNetwork } from '../../src/testing/index.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import { blockOf, evaluate, guideOptions, guideRoom, itRunsEveryBlock } from './harness.js'
 
 const manual = ['docs/guide/reducer.md', 'docs/reference/reducer.md']
@@ -13,7 +14,7 @@ type Quiz = { quiz: Replicated<unknown, unknown>; tick(): void }
 
 let network: TestNetwork
 beforeEach(() => {
-  network = createNetwork()
+  network = createRepeatingNetwork()
 })
 afterEach(() => network.close())
 

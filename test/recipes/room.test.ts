@@ -1,14 +1,14 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { createNetwork } from '../../src/testing/index.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import { blankPage, blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
 const manual = ['docs/guide/room.md', 'docs/reference/room.md']
 const block = (quote: string) => blockOf(manual, quote)
 
 it('lists each person once, and as away when her pages have closed', async () => {
-  await using network = createNetwork()
+  await using network = createRepeatingNetwork()
   const open = async (yourName: string) => {
     const [page, document] = [network.page(yourName), blankPage()]
     await evaluate(block('isHere'), { join: page.join, document, yourName })

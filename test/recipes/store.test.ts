@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { WatchPosition } from '../../src/index.js'
 import { planTrip } from '../../src/mailbox/test-trip.js'
-import { createNetwork } from '../../src/testing/index.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import {
   blockOf,
   evaluate,
@@ -116,7 +116,7 @@ it.each(['reload', 'leave'] as const)('the ephemeral key ends with a %s', async 
 })
 
 it('an ephemeral key comes back after each sleep of its page, and ends with leave()', async () => {
-  const network = createNetwork()
+  const network = createRepeatingNetwork()
   onTestFinished(network.close)
   const other = await network.page().join(guideRoom, guideOptions)
   const page = network.page()

@@ -8,7 +8,7 @@ import { createNodeRooms } from '../../src/node/rooms.js'
 import { replicate } from '../../src/reducer/index.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
-import { createNetwork } from '../../src/testing/index.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import {
   atVersion,
   type ClubFacts,
@@ -118,7 +118,7 @@ describe.each(['0.5.0'] as const)('what release %s has stored', (release) => {
     })
 
     it('opens from an export', async () => {
-      const network = createNetwork()
+      const network = createRepeatingNetwork()
       onTestFinished(() => network.close())
       const room = await network.page().join(rooms.games, { user: 'ben' })
       expect((await room.import(gunzipSync(read('export.bin.gz')), { tickets: true })).skipped).toEqual([])

@@ -7,7 +7,8 @@ import type { Room } from '../../src/index.js'
 import { createNodeRooms } from '../../src/node/rooms.js'
 import { type Replicated, replicate } from '../../src/reducer/index.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
-import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
+import type { TestNetwork } from '../../src/testing/index.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import { isInHistory } from './builds.js'
 import { loadReleasedReducer } from './reducer.js'
 import { type GameFacts, type Move, roomName, rules, spell, type Table } from './stored-games.js'
@@ -19,7 +20,7 @@ interface Opened {
 }
 
 function startNetwork(): TestNetwork {
-  const network = createNetwork()
+  const network = createRepeatingNetwork()
   onTestFinished(() => network.close())
   return network
 }

@@ -1,9 +1,9 @@
 /** Messages that a page sends while it still searches for listeners. */
 import { expect, it, onTestFinished } from 'vitest'
-import { createNetwork } from '../../src/testing/index.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 
 async function twoPages() {
-  const network = createNetwork({ latency: 10 })
+  const network = createRepeatingNetwork({ latency: 10 })
   onTestFinished(() => network.close())
   const page = network.page('ann')
   return { network, page, ann: await page.join('chat'), bob: await network.page('bob').join('chat') }

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Waiting } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { createNetwork } from '../../src/testing/index.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import { everyNth, isThorough } from '../thorough.js'
 import { allInOne, lineageOf, lineagesOf, ready, set, storeOf, visit } from './apart.js'
 import { Story } from './story.js'
@@ -270,7 +270,7 @@ describe('[N6] a page that has woken up', () => {
 
 describe('continueAfter in comity/testing', () => {
   it('goes on without frozen pages, which come back', async () => {
-    await using network = createNetwork()
+    await using network = createRepeatingNetwork()
     const [phone, laptop] = [network.page(), network.page()]
     const [asleep, awake] = [await phone.join('quiz', hurried), await laptop.join('quiz', hurried)]
     await network.settle()
@@ -284,7 +284,7 @@ describe('continueAfter in comity/testing', () => {
   })
 
   it('counts the silence from its beginning, although slow links have made elections slow', async () => {
-    await using network = createNetwork({ latency: 200 })
+    await using network = createRepeatingNetwork({ latency: 200 })
     const [phone, laptop] = [network.page(), network.page()]
     await phone.join('quiz', hurried)
     const awake = await laptop.join('quiz', { ...hurried, onWaiting() {} })
@@ -308,14 +308,14 @@ describe('continueAfter in comity/testing', () => {
     [{ continueAfter: 2_000 }, TypeError, "partition: 'continue'"],
     [{ continueAfter: 2_000, partition: 'pause' as const }, TypeError, "partition: 'continue'"],
   ])('refuses %o', async (options, type, text) => {
-    await using network = createNetwork()
+    await using network = createRepeatingNetwork()
     const joined = network.page().join('quiz', options)
     await expect(joined).rejects.toThrow(type)
     await expect(joined).rejects.toThrow(text)
   })
 
   it('refuses a second join of the page with another value', async () => {
-    await using network = createNetwork()
+    await using network = createRepeatingNetwork()
     const page = network.page()
     await page.join('quiz', hurried)
     await page.join('quiz')

@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import { Prng } from '../../src/simulation/doubles/prng.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { createNetwork } from '../../src/testing/index.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import { everyNth, isFull, isThorough } from '../thorough.js'
 import {
   abroad,
@@ -253,7 +253,7 @@ it.each(everyNth([1, 2, 3, 4, 5, 6], 6))(
 )
 
 it('[N12] a tab that opens while the last one still closes is ready within 4 s too', async () => {
-  const network = createNetwork()
+  const network = createRepeatingNetwork()
   onTestFinished(() => network.close())
   const pages = [network.page('ann'), network.page('bob')] as const
   const first = await pages[0].join('board', { ...defaults, until: 'ready' })
@@ -272,7 +272,7 @@ it('[N12] a tab that opens while the last one still closes is ready within 4 s t
 const forks = isFull ? 1_000 : isThorough ? 100 : 5
 // Without the simulator's checkers, which look at each history after each event.
 it(`[N12] a room opens and merges after ${forks} forks`, { timeout: 1_800_000 }, async () => {
-  const network = createNetwork()
+  const network = createRepeatingNetwork()
   onTestFinished(() => network.close())
   const open = async (browser: string) => {
     const page = network.page(browser)

@@ -2,7 +2,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import type { Waiting } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { createNetwork } from '../../src/testing/index.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import { abroad, accepted, allInOne, lease, lineageOf, night, ready, set, storeOf, visit } from './apart.js'
 import { Story } from './story.js'
 
@@ -56,7 +56,7 @@ describe('[N6] a page says why it waits', () => {
   })
 
   it('does not ask for onWaiting when a page that had passed it leaves', async () => {
-    await using network = createNetwork()
+    await using network = createRepeatingNetwork()
     using warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
     const { heard, onWaiting } = listening()
     const room = await network.page().join('empty', { create: false, until: 'local', onWaiting })

@@ -7,7 +7,7 @@ import { type ComityError, LimitExceededError, type Room, RoomLeftError } from '
 import { messageBytesMax } from '../../src/shared/channel.js'
 import { encodeValue } from '../../src/shared/value.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { createNetwork } from '../../src/testing/index.js'
+import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import { ComityProvider, type ProviderOptions } from '../../src/yjs/index.js'
 import { changed, cut } from '../damage.js'
 import { everyNth, inTurns, range } from '../thorough.js'
@@ -66,7 +66,7 @@ describe('a backup', () => {
     })
 
   it('has the open documents, and is merged into open and later ones', async () => {
-    await using network = createNetwork()
+    await using network = createRepeatingNetwork()
     const open = (room: Room, name: string) => {
       const provider = new ComityProvider(room, name, new Y.Doc())
       onTestFinished(() => provider.doc.destroy())
@@ -91,7 +91,7 @@ describe('a backup', () => {
   })
 
   it('waits for the document that another page is sending', async () => {
-    await using network = createNetwork({ latency: 20 })
+    await using network = createRepeatingNetwork({ latency: 20 })
     const [ann, bob] = [await network.page().join('room'), await network.page().join('room')]
     const [written, empty, restored] = [new Y.Doc(), new Y.Doc(), new Y.Doc()]
     for (const doc of [written, empty, restored]) onTestFinished(() => doc.destroy())
@@ -107,7 +107,7 @@ describe('a backup', () => {
   })
 
   it.each([[[Uint8Array.of(9, 9)]], [['text']], [7]])('with the document %j is refused whole', async (value) => {
-    await using network = createNetwork()
+    await using network = createRepeatingNetwork()
     const room = await network.page().join('room')
     const { doc } = new ComityProvider(room, 'notes', new Y.Doc())
     onTestFinished(() => doc.destroy())
@@ -256,7 +256,7 @@ describe('a Yjs document', () => {
 })
 
 it('a provider works in a test network, through a partition', async () => {
-  const network = createNetwork({ seed: 'yjs' })
+  const network = createRepeatingNetwork({ seed: 'yjs' })
   onTestFinished(() => network.close())
   const [ann, bob] = [new Y.Doc(), new Y.Doc()]
   for (const [browser, doc] of Object.entries({ ann, bob }))

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { createNetwork } from '../../testing/index.js'
+import { createRepeatingNetwork } from '../../testing/test-repeating.js'
 import type { ConflictStrategy } from './conflict.js'
 
 const conflict: ConflictStrategy<string> = {
@@ -13,7 +13,7 @@ const conflict: ConflictStrategy<string> = {
 it.each([1, 50].flatMap((latency) => ['abc', 'abcd'].map((texts) => ({ latency, texts }))))(
   'resolve joins the offline edits $texts once each, with a latency of $latency ms',
   async ({ latency, texts }) => {
-    const network = createNetwork({ latency })
+    const network = createRepeatingNetwork({ latency })
     onTestFinished(() => network.close())
     const pages = [...texts].map((name) => network.page(name))
     const joins = Promise.all(pages.map((page) => page.join('notes', { onWaiting() {} })))

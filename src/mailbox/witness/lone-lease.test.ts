@@ -249,7 +249,7 @@ describe("[S20][C2] a room of one browser's tabs loses no lock", () => {
     ['a sleep', 'a step forward', 'a step back'].map((fault) => [tabs, fault] as const),
   )
   it.each(cases)('of %i tabs, by %s of an hour', async (tabs, fault) => {
-    await using network = createRepeatingNetwork({})
+    await using network = createRepeatingNetwork()
     const doubles = doublesOf(network)
     const rooms: Room[] = []
     for (let i = 0; i < tabs; i++) rooms.push(await network.page('ann').join('notes'))
