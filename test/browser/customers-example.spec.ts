@@ -4,6 +4,7 @@ import type { Locator, Route } from '@playwright/test'
 import { isThorough } from '../thorough.js'
 import { expect, Office, type Person } from './customers.js'
 import { onlyInAll, test, unless } from './kit.js'
+import { routeOnce } from './route-once.js'
 
 let office: Office
 let ann: Person
@@ -162,7 +163,7 @@ test.describe('without the server or a login', () => {
     await look(cleo, 'logged-out')
     await cleo.page.getByRole('main').getByRole('button', { name: 'Log in' }).click()
     await expect(heading(cleo)).toHaveText('Log in')
-    await cleo.page.route('**/api/session', (route) => route.abort(), { times: 1 })
+    await routeOnce(cleo.page, '**/api/session', (route) => route.abort())
     await cleo.press('Cleo of Acme')
     await warns(cleo, 'The server cannot be reached')
     await cleo.press('Cleo of Acme')
@@ -206,7 +207,7 @@ test.describe('without the server or a login', () => {
     const cleo = await office.enter('cleo')
     await cleo.open(id)
     await hasArrived(cleo)
-    await cleo.page.route('**/api/session', (route) => route.abort(), { times: 1 })
+    await routeOnce(cleo.page, '**/api/session', (route) => route.abort())
     await cleo.press('Log out')
     await warns(cleo, 'You are still logged in')
     await expect(cleo.page.getByText('You have logged out')).toHaveCount(0)
@@ -445,7 +446,7 @@ test.describe('new and deleted customers', () => {
 
   test('after a lost answer the page and the list ask her', onlyInAll, async () => {
     await fillsNew(ann, 'Iron')
-    await ann.page.route('**/api/customers', (route) => route.abort('connectionreset'), { times: 1 })
+    await routeOnce(ann.page, '**/api/customers', (route) => route.abort('connectionreset'))
     await ann.press('Save')
     await says(ann, 'Send it')
     await look(ann, 'unconfirmed')

@@ -5,6 +5,7 @@ import { expect, type Person } from './pages-person.js'
 import { RailsApp } from './pages-rails.js'
 import { secret, storiesOn } from './pages-scene.js'
 import { commonStories } from './pages-stories.js'
+import { routeOnce } from './route-once.js'
 
 test.describe('classic posts', () => {
   const story = storiesOn(() => new RailsApp())
@@ -55,7 +56,7 @@ test.describe('classic posts', () => {
   story('the values of a POST that was refused before the script came stay in the form', async ({ scene }) => {
     const ann = await scene.enter('ann')
     await ann.openList()
-    await ann.page.route('**/signal/records.js', (route) => route.abort(), { times: 1 })
+    await routeOnce(ann.page, '**/signal/records.js', (route) => route.abort())
     await ann.visit(scene.path)
     await ann.enter({ name: '', phone: '555 111' })
     await ann.press('Save')
@@ -109,7 +110,7 @@ test.describe('classic posts', () => {
   story('a refusal that redirects ends no draft', async ({ scene }) => {
     const ann = await scene.annTypes()
     const back = { status: 303, headers: { location: scene.path } }
-    await ann.page.route(/\/customers\/\d+$/, (route) => route.fulfill(back), { times: 1 })
+    await routeOnce(ann.page, /\/customers\/\d+$/, (route) => route.fulfill(back))
     await Promise.all([ann.page.waitForEvent('load'), ann.press('Save')])
     await ann.reads('You have unsaved changes')
     await scene.shows(ann, { phone: '555 111' })
