@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
@@ -8,8 +8,9 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { cacheSimplePeer, simplePeerInVite } from './scripts/simple-peer-bundle.js'
 import { entryAliases, root } from './scripts/tree.js'
 import { comityWorkerSource } from './scripts/worker-bundle.js'
-import { chosenPart, filesOutside } from './test/parts.js'
+import { chosenPart, filesOutside, findTestFiles } from './test/parts.js'
 import { isThorough } from './test/thorough.js'
+import { findWaiting } from './test/waiting.js'
 
 // A test that hangs ends after this, ms. A busy machine takes ten times as long as a quiet one, so it is far above what any test needs.
 const testTimeout = 180_000
@@ -20,13 +21,16 @@ if (process.env['COMITY_SEED'] === undefined) {
   if (isThorough) console.log(`fast-check draws from COMITY_SEED=${process.env['COMITY_SEED']}`)
 }
 
+const testFiles = findTestFiles()
+const library = new Map(
+  testFiles
+    .filter((file) => /^(src|test\/(recipes|scenario))\/.*\.test\.ts$/.test(file))
+    .map((file) => [file, readFileSync(join(root, file), 'utf8')]),
+)
+
 /** The tests of the library whose text matches. */
 function findTests(pattern: RegExp): string[] {
-  const files = ['src', 'test/recipes', 'test/scenario'].flatMap((folder) =>
-    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
-  )
-  const tests = files.filter((file) => file.endsWith('.test.ts')).map((file) => file.replaceAll('\\', '/'))
-  return tests.filter((file) => pattern.test(readFileSync(join(root, file), 'utf8')))
+  return [...library].filter(([, text]) => pattern.test(text)).map(([file]) => file)
 }
 
 /** Tests that replace modules or spy on their exports, which only Vitest's own runner allows. */
@@ -46,6 +50,11 @@ const isolated = [
   'test/released/stored-passes.test.ts',
 ]
 
+/** Files that other projects or runners have. */
+const elsewhere = /^(test\/(package|browser|examples)|examples\/(cards|gates|notes|rock-paper-scissors))\//
+const unit = testFiles.filter((file) => !elsewhere.test(file) && !mocking.includes(file) && !isolated.includes(file))
+const waiting = findWaiting(unit)
+
 const inJsdom = findTests(/@vitest-environment jsdom/).map((file) => normalizePath(join(root, file)))
 
 /** The settings of a project in which Node loads `src` and the random runs, except for tests and their helpers: see `test/native.ts`. */
@@ -64,11 +73,8 @@ const native = {
 
 const part = chosenPart()
 const cores = availableParallelism()
-/**
- * One worker more than cores uses the time in which a test waits for a socket, a disk or a process. In `npm test` the
- * package test uses that time.
- */
-const unitWorkers = part === 'main' ? cores : cores + 1
+/** One worker more than cores uses the time in which a test waits. Vitest runs its groups one after another. */
+const inRealTime = (groupOrder: number) => ({ maxWorkers: cores + 1, sequence: { groupOrder } })
 
 /** Vitest starts the largest files first. These are small and take longest, so one would end up running alone. */
 const longFiles =
@@ -86,7 +92,7 @@ class LongFirst extends BaseSequencer {
 export default defineConfig({
   plugins: [comityWorkerSource(), simplePeerInVite],
   test: {
-    maxWorkers: unitWorkers,
+    maxWorkers: cores,
     // On a shared server, a module that one project leaves to Node can be left to Node in `mocking` too.
     sharedViteServer: false,
     // The simulator makes many short-lived objects. With four times Node 20's young generation, fewer of them get copied.
@@ -105,20 +111,21 @@ export default defineConfig({
         test: {
           ...native,
           name: 'unit',
-          include: ['{src,demo,bench,examples}/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: [
-            'test/{package,browser,examples}/**',
-            'examples/{cards,gates,rock-paper-scissors}/**',
-            ...mocking,
-            ...isolated,
-          ],
+          include: unit.filter((file) => !waiting.includes(file)),
           testTimeout,
           // Test files of one worker share their modules: each is loaded and compiled once.
           isolate: false,
         },
       },
-      { extends: true, test: { ...native, name: 'isolated', include: isolated, exclude: mocking, testTimeout } },
-      { extends: true, test: { name: 'mocking', include: mocking, testTimeout } },
+      {
+        extends: true,
+        test: { ...native, ...inRealTime(1), name: 'waiting', include: waiting, testTimeout, isolate: false },
+      },
+      {
+        extends: true,
+        test: { ...native, ...inRealTime(1), name: 'isolated', include: isolated, exclude: mocking, testTimeout },
+      },
+      { extends: true, test: { ...inRealTime(1), name: 'mocking', include: mocking, testTimeout } },
       {
         extends: true,
         resolve: { alias: entryAliases },
@@ -144,9 +151,7 @@ export default defineConfig({
           globalSetup: 'test/package/setup.ts',
           testTimeout,
           hookTimeout: testTimeout,
-          // A browser often waits for a lease or a server. Vitest wants a group of its own for another number of workers.
-          maxWorkers: cores + 1,
-          sequence: { groupOrder: 1 },
+          ...inRealTime(2),
         },
       },
     ],

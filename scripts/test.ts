@@ -1,7 +1,7 @@
 /**
- * `npm test`: the checks in stages, stopping after the first stage in which a step fails. The last line sums up what the
- * test runners reported: `N passed, N failed, N skipped`. A step that fails without a report, such as the lint, counts
- * as one failure. Above that line are the time of each stage and its ten slowest files.
+ * `npm test`: the checks in stages. Each stage runs, also after a failure. The last line sums up what the test runners
+ * reported: `N passed, N failed, N skipped`. A step that fails without a report, such as the lint, counts as one failure.
+ * Above that line are the time of each stage with its ten slowest files, and the steps that have failed.
  * `npm run test:more` gives `--more`: the other part of the tests (`test/parts.ts`), without types and lint.
  * `npm run test:all` gives `--all`: both parts, in which the random tests run in full, and browser tests in every combination.
  * Each takes names of stages, and then runs only those: `npm run test:more -- unit`.
@@ -79,12 +79,19 @@ const stepsOf: Readonly<Record<string, readonly Step[]>> = {
 }
 const isChosen = (step: Step): boolean => names.length === 0 || names.some((name) => stepsOf[name]?.includes(step))
 
+/**
+ * The steps of one stage run side by side. The package test reads `dist`, so it comes after the build. Each runner has
+ * tests that depend on real time, and so has the machine to itself.
+ */
+const stages = [[install], isMore ? [build] : [types, lint, planted, build], [unit], [packaged], [browser]]
+
 mkdirSync(reports, { recursive: true })
 let passed = 0
 let failed = 0
 let skipped = 0
 const times: string[] = []
-for (const stage of stages().map((steps) => steps.filter(isChosen))) {
+const failures: string[] = []
+for (const stage of stages.map((steps) => steps.filter(isChosen))) {
   if (stage.length === 0) continue
   for (const { report } of stage) if (report) rmSync(report, { recursive: true, force: true })
   const started = performance.now()
@@ -97,25 +104,16 @@ for (const stage of stages().map((steps) => steps.filter(isChosen))) {
     passed += report?.passed ?? 0
     failed += ok ? (report?.failed ?? 0) : Math.max(1, report?.failed ?? 0)
     skipped += report?.skipped ?? 0
-    if (!ok) console.log(`\n${step.name}: failed (npm run ${step.script})`)
+    if (!ok) failures.push(`${step.name}: failed (npm run ${step.script})`)
   }
   times.push(describeStage(stage.map(({ name }) => name).join(', '), performance.now() - started, files))
-  if (!results.includes(false)) continue
-  process.exitCode = 1
-  break
 }
 console.log(`\n── times ──\n${times.join('\n')}`)
-console.log(`\n${passed} passed, ${failed} failed, ${skipped} skipped`)
-
-/**
- * The steps of one stage run side by side. The package test reads `dist`, so it comes after the build. Tests that
- * depend on time in a browser run alone: the browser tests, and the games among the package tests of `test:more`.
- */
-function stages(): Step[][] {
-  if (isThorough) return [[install], [types, lint, planted, build], [unit], [packaged], [browser]]
-  if (isMore) return [[install], [unit, build], [packaged], [browser]]
-  return [[install], [types, lint, planted, build], [unit, packaged], [browser]]
+if (failures.length > 0) {
+  console.log(`\n${failures.join('\n')}`)
+  process.exitCode = 1
 }
+console.log(`\n${passed} passed, ${failed} failed, ${skipped} skipped`)
 
 function programOf(step: Step): Program {
   const { name, script, args = [], env } = step
