@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { peerOf } from '../client/entry-peer.js'
 import type { JoinOptions } from '../index.js'
 import { fillStore } from '../testing/test-full-store.js'
 import { createParty } from './test-party.js'
@@ -196,7 +197,7 @@ it('[U6] remove ends one user, whom only a later ticket admits again', async () 
 
 it('[U2] a ticket that expires ends its guests, and leaves the list', async () => {
   const { ann, guest, soon, attempt, until, network } = await two()
-  const expires = new Date(Date.now() + 120_000)
+  const expires = new Date(peerOf(ann.room).connection.clock.now().wall + 120_000)
   const ticket = await soon(ann.guests.invite({ expires, user: 'eve@example.org' }))
   const { table } = await guest(ticket)
   await network.advance(60_000)

@@ -63,7 +63,7 @@ it('an import brings back the links of a room that has lost its data, and has ma
   const backup = await before.soon(ann.room.export())
   const { member, guest, soon } = await createParty()
   const { guests, room } = await member('ann', { secret: before.secret })
-  const expires = Date.now() + 3_600_000
+  const expires = peerOf(room).connection.clock.now().wall + 3_600_000
   await soon(Promise.all(Array.from({ length: 60 }, () => guests.invite({ expires }))))
 
   await soon(room.import(backup, { tickets: true }))

@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import { isThorough } from '../../test/thorough.js'
+import { peerOf } from '../client/entry-peer.js'
 import { spareTickets } from './member/spare-tickets.js'
 import { createParty } from './test-party.js'
 
@@ -52,7 +53,7 @@ it.runIf(isThorough)('[U13] closed lobbies go on past 500, and a replaced one ad
 it('[U13] expired tickets give their keys back to the app, and the latest still say why they have ended', async () => {
   const { member, knock, soon, network } = await createParty()
   const { guests, room } = await member('ann')
-  const expires = Date.now() + 60_000
+  const expires = peerOf(room).connection.clock.now().wall + 60_000
   const tickets = await soon(times(isThorough ? 500 : 100, () => guests.invite({ uses: 1, expires })))
   await network.advance(90_000)
 
@@ -71,7 +72,7 @@ it.for([
   const { guests, room } = await member('ann')
   await soon(times(70, () => guests.invite()))
   const stored = () => soon(room.store.entries('comity:guests/'))
-  const record = { role: 'guest', expires: Date.now() - hours * 3_600_000 }
+  const record = { role: 'guest', expires: peerOf(room).connection.clock.now().wall - hours * 3_600_000 }
   await soon(Promise.all((await stored()).map(({ key }) => key.includes('/ticket/') && room.store.set(key, record))))
 
   await network.advance(5_000)
