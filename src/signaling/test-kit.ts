@@ -10,7 +10,8 @@ import type { ChannelPlatform, WebSocketLike } from './client/platform.js'
 import { type ClientMessage, parseServerMessage, type ServerMessage, signalingVersion } from './protocol.js'
 import { createSignalingServer, type SignalingServer, type SignalingServerOptions } from './server/server.js'
 
-const waitMs = 5_000
+/** A wait that hangs ends after this, ms. A busy machine needs seconds for a first connection to Redis. */
+const waitMs = 30_000
 
 export function within<T>(promise: Promise<T>, what: string): Promise<T> {
   return new Promise((resolve, reject) => {
