@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest'
-import { everyNth } from '../../test/thorough.js'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { createSecret, forget, RoomAuthError, UnsentWorkError } from '../index.js'
 import { inviteLink, nameRoom, type RoomsOptions, roomsOf } from './index.js'
 import { blockedStorage, planVisits, type Storages } from './test-window.js'
@@ -69,7 +69,7 @@ it('has the rooms and the links of openRoom, and founds only its own rooms', asy
   await ann.shows('Waiting for a person who has this room')
 })
 
-it.each(['the list', 'another room', 'the list after a reload', 'the list without storage'])(
+it.each(everyNth(['the list', 'another room', 'the list after a reload', 'the list without storage'], 4, 2))(
   'sends offline work while the page shows %s',
   async (shown) => {
     const { visit, milkOf, done, until } = await planBoards()
@@ -94,7 +94,7 @@ it.each(['the list', 'another room', 'the list after a reload', 'the list withou
   },
 )
 
-it.each(everyNth([0, 1_000, 8_000], 2))(
+it.each(everyNth([0, 1_000, 8_000], 3))(
   'sends a write that she makes on a silent line beside a colleague, %i ms before she goes to the list',
   async (delay) => {
     const { visit, enter, secret, network, doubles, done, until } = await planBoards()
@@ -261,7 +261,7 @@ it('`forget` takes a room off the list', async () => {
   await until(() => ann.rooms.current.length === 0)
 })
 
-it('reads the storage as often for a title and for the menu with 50 rooms as with 5', async () => {
+it.runIf(isThorough)('reads the storage as often for a title and for the menu with 50 rooms as with 5', async () => {
   const { visit, done, until, storageOf } = await planBoards()
   async function countScans(size: number): Promise<number[]> {
     const [storage, scans] = [storageOf(`ann${size}`), { count: 0 }]

@@ -1,7 +1,7 @@
 /** Saved work beats work that never saw it, and the bar asks about what has lost. */
 import { describe, expect, it } from 'vitest'
 import { Doc } from 'yjs'
-import { everyNth } from '../../test/thorough.js'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import type { Room } from '../index.js'
 import { planTrip } from '../mailbox/test-trip.js'
 import { replicate } from '../reducer/index.js'
@@ -41,26 +41,29 @@ async function planTitle() {
 }
 
 describe('[V4] a variable', () => {
-  it('that is the newest, and loses since her line was silent, stays listed under a bar', async () => {
-    const { open, network, doubles, done, secret } = await planVisits()
-    const ann = await open('ann', '/', { secret })
-    const hers = ann.room.variable<string>('title')
-    await done(hers.set('old'))
-    await ann.shows('Saved')
-    await network.advance(3_000)
-    doubles.setLine('ann', 'silent')
-    const ben = await open('ben', '/', { secret })
-    const his = ben.room.variable<string>('title')
-    await done(Promise.all([ben.room.ready, his.loaded]))
-    await done(his.set('his'))
-    await ben.shows('Saved')
-    await done(hers.set('hers'))
-    doubles.setLine('ann', 'up')
-    await network.advance(30_000)
-    expect([hers.current, ann.room.unmerged.current.map(({ value }) => value)]).toEqual(['his', ['hers']])
-  })
+  it.runIf(isThorough)(
+    'that is the newest, and loses since her line was silent, stays listed under a bar',
+    async () => {
+      const { open, network, doubles, done, secret } = await planVisits()
+      const ann = await open('ann', '/', { secret })
+      const hers = ann.room.variable<string>('title')
+      await done(hers.set('old'))
+      await ann.shows('Saved')
+      await network.advance(3_000)
+      doubles.setLine('ann', 'silent')
+      const ben = await open('ben', '/', { secret })
+      const his = ben.room.variable<string>('title')
+      await done(Promise.all([ben.room.ready, his.loaded]))
+      await done(his.set('his'))
+      await ben.shows('Saved')
+      await done(hers.set('hers'))
+      doubles.setLine('ann', 'up')
+      await network.advance(30_000)
+      expect([hers.current, ann.room.unmerged.current.map(({ value }) => value)]).toEqual(['his', ['hers']])
+    },
+  )
 
-  it.each(['Keep the current value', 'Use the unsaved value'])(
+  it.each(everyNth(['Keep the current value', 'Use the unsaved value'], 2, 1))(
     'of a page that has founded the room again offline leaves the saved list, and her bar asks after a reload too: %s',
     async (answer) => {
       const { open, network, done, until, secret } = await planVisits()
@@ -99,7 +102,7 @@ describe('[V4] a variable', () => {
       ['stays', 'closes'].flatMap((she) => ['stays', 'closes'].map((he) => [line, when, she, he] as const)),
     ),
   )
-  it.each(everyNth(outages, 3))(
+  it.each(everyNth(outages, 18, 3))(
     'keeps the saved value if her line is %s, she writes at %s and %s, and he %s',
     async (line, when, she, he) => {
       const { network, doubles, done, until, open, save, inBox, ann } = await planTitle()
@@ -124,7 +127,7 @@ describe('[V4] a variable', () => {
   )
 
   const kills = ['offline', 'unaware'].flatMap((how) => steps(30, 15).map((ms) => [how, ms] as const))
-  it.each(everyNth(kills, 21))(
+  it.each(everyNth(kills, 60, 42))(
     'loses no value that she wrote %s if her page is killed %i ms into its return',
     async (how, ms) => {
       const { network, doubles, done, until, open, save, inBox, ann } = await planTitle()
@@ -150,23 +153,26 @@ describe('[V4] a variable', () => {
     },
   )
 
-  it.each(['ann', 'ben'])('keeps the offline value that is saved first, if %s returns first', async (first) => {
-    const { network, done, until, enter, inBox, ann } = await planTitle()
-    const people = { ann, ben: await enter('ben') }
-    for (const name of ['ann', 'ben']) network.goOffline(name)
-    for (const [name, { title }] of Object.entries(people))
-      await network.advance(20_000).then(() => done(title.set(name)))
-    const second = first === 'ann' ? 'ben' : 'ann'
-    network.goOnline(first)
-    await network.advance(20_000)
-    network.goOnline(second)
-    await until(() => people[second].listed().length > 0)
-    await network.advance(10_000)
-    expect([ann.title.current, people.ben.title.current, await inBox()]).toEqual([first, first, first])
-    expect(people[second].listed()).toEqual([`title: ${second}`])
-  })
+  it.each(everyNth(['ann', 'ben'], 2, 1))(
+    'keeps the offline value that is saved first, if %s returns first',
+    async (first) => {
+      const { network, done, until, enter, inBox, ann } = await planTitle()
+      const people = { ann, ben: await enter('ben') }
+      for (const name of ['ann', 'ben']) network.goOffline(name)
+      for (const [name, { title }] of Object.entries(people))
+        await network.advance(20_000).then(() => done(title.set(name)))
+      const second = first === 'ann' ? 'ben' : 'ann'
+      network.goOnline(first)
+      await network.advance(20_000)
+      network.goOnline(second)
+      await until(() => people[second].listed().length > 0)
+      await network.advance(10_000)
+      expect([ann.title.current, people.ben.title.current, await inBox()]).toEqual([first, first, first])
+      expect(people[second].listed()).toEqual([`title: ${second}`])
+    },
+  )
 
-  it.each(everyNth(steps(12, 60), 4))('loses neither offline value if two people return %i ms apart', async (ms) => {
+  it.each(everyNth(steps(12, 60), 12))('loses neither offline value if two people return %i ms apart', async (ms) => {
     const { network, done, enter, inBox, ann } = await planTitle()
     const ben = await enter('ben')
     for (const name of ['ann', 'ben']) network.goOffline(name)
@@ -183,24 +189,27 @@ describe('[V4] a variable', () => {
     )
   })
 
-  it.each(['online', 'offline'])('keeps what her browser has saved %s before a logout', async (line) => {
-    const { network, doubles, secret, done, until, open, inBox, ann } = await planTitle()
-    if (line === 'offline') doubles.setLine('ann', 'offline')
-    await network.advance(8_000)
-    await done(ann.title.set('saved'))
-    doubles.setLine('ann', 'up')
-    await network.advance(8_000)
-    await ann.saved()
-    await done(ann.room.leave())
-    await done(ann.page.forget('trip', { secret, ifSaved: true }))
-    const next = await open('ann')
-    await done(next.title.set('unread'))
-    await until(() => next.room.status === 'ready')
-    await network.advance(8_000)
-    expect([next.title.current, next.listed(), await inBox()]).toEqual(['saved', ['title: unread'], 'saved'])
-  })
+  it.each(everyNth(['online', 'offline'], 2, 1))(
+    'keeps what her browser has saved %s before a logout',
+    async (line) => {
+      const { network, doubles, secret, done, until, open, inBox, ann } = await planTitle()
+      if (line === 'offline') doubles.setLine('ann', 'offline')
+      await network.advance(8_000)
+      await done(ann.title.set('saved'))
+      doubles.setLine('ann', 'up')
+      await network.advance(8_000)
+      await ann.saved()
+      await done(ann.room.leave())
+      await done(ann.page.forget('trip', { secret, ifSaved: true }))
+      const next = await open('ann')
+      await done(next.title.set('unread'))
+      await until(() => next.room.status === 'ready')
+      await network.advance(8_000)
+      expect([next.title.current, next.listed(), await inBox()]).toEqual(['saved', ['title: unread'], 'saved'])
+    },
+  )
 
-  it('keeps his text if she types through her return', async () => {
+  it.runIf(isThorough)('keeps his text if she types through her return', async () => {
     const { network, doubles, save, ann } = await planTitle()
     doubles.setLine('ann', 'silent')
     const ben = await save('ben', 'his')
@@ -303,38 +312,41 @@ describe('a Yjs document', () => {
   })
 })
 
-it.each([false, true])('the bar tells of a refused offline move, unless the app reads `dropped`: %s', async (reads) => {
-  const { open, network, done, until } = await planVisits()
-  const gameOf = ({ room }: { room: Room }) =>
-    replicate(room, 'seat', {
-      initial: '',
-      reduce(seat: string, name: string) {
-        if (seat && name) throw new Error(`<b>${seat}</b> has the seat`)
-        return name
-      },
-      onError: ignore,
-    })
-  const first = await open('ann')
-  const link = first.location.href
-  const early = gameOf(first)
-  await done(early.dispatch(''))
-  await first.shows('Saved')
-  network.goOffline('ann')
-  await network.advance(1_000)
-  early.dispatch('Ann').catch(ignore)
-  await network.advance(10_000)
-  await first.close()
-  const ben = await open('ben', link)
-  await done(gameOf(ben).dispatch('Ben'))
-  await ben.shows('Saved')
-  await ben.close()
-  network.goOnline('ann')
-  const ann = await open('ann', link)
-  const game = gameOf(ann)
-  await until(() => (reads ? game.dropped : ann.texts('.notice')).length > 0)
-  await network.advance(5_000)
-  expect(ann.texts('.notice h2, .notice q')).toEqual(reads ? [] : ['A move did not count', '<b>Ben</b> has the seat'])
-  if (reads) return
-  await ann.press('OK')
-  expect([ann.texts('.notice'), game.dropped]).toEqual([[], []])
-})
+it.each(everyNth([false, true], 2))(
+  'the bar tells of a refused offline move, unless the app reads `dropped`: %s',
+  async (reads) => {
+    const { open, network, done, until } = await planVisits()
+    const gameOf = ({ room }: { room: Room }) =>
+      replicate(room, 'seat', {
+        initial: '',
+        reduce(seat: string, name: string) {
+          if (seat && name) throw new Error(`<b>${seat}</b> has the seat`)
+          return name
+        },
+        onError: ignore,
+      })
+    const first = await open('ann')
+    const link = first.location.href
+    const early = gameOf(first)
+    await done(early.dispatch(''))
+    await first.shows('Saved')
+    network.goOffline('ann')
+    await network.advance(1_000)
+    early.dispatch('Ann').catch(ignore)
+    await network.advance(10_000)
+    await first.close()
+    const ben = await open('ben', link)
+    await done(gameOf(ben).dispatch('Ben'))
+    await ben.shows('Saved')
+    await ben.close()
+    network.goOnline('ann')
+    const ann = await open('ann', link)
+    const game = gameOf(ann)
+    await until(() => (reads ? game.dropped : ann.texts('.notice')).length > 0)
+    await network.advance(5_000)
+    expect(ann.texts('.notice h2, .notice q')).toEqual(reads ? [] : ['A move did not count', '<b>Ben</b> has the seat'])
+    if (reads) return
+    await ann.press('OK')
+    expect([ann.texts('.notice'), game.dropped]).toEqual([[], []])
+  },
+)

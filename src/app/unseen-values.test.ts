@@ -1,6 +1,6 @@
 /** A value never replaces one that its writer has not seen. No call here has an option for that. */
 import { describe, expect, it } from 'vitest'
-import { everyNth } from '../../test/thorough.js'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import type { Room } from '../index.js'
 import { observeSaving } from '../mailbox/index.js'
 import { planTrip, TestStorage } from '../mailbox/test-trip.js'
@@ -44,7 +44,7 @@ describe.each([true, false])('[V4] a returning page, with a mailbox: %s', (hasMa
     expect([valuesOf(ann), listed()]).toEqual([['tea,milk'], ['list: jam,egg']])
   })
 
-  it('keeps it if a subscriber or a list has shown nothing yet', async () => {
+  it.runIf(isThorough)('keeps it if a subscriber or a list has shown nothing yet', async () => {
     for (const show of [
       (room: Room) => listOf({ room }).subscribe(ignore),
       (room: Room) => room.variables('').current,
@@ -60,7 +60,7 @@ describe.each([true, false])('[V4] a returning page, with a mailbox: %s', (hasMa
     }
   })
 
-  it.each(everyNth(steps(8, 1), 4))('keeps it if her page ends %i ms after that', async (ms) => {
+  it.each(everyNth(steps(8, 1), 8, 4))('keeps it if her page ends %i ms after that', async (ms) => {
     const { open, network } = await planList(hasMailbox)
     const first = await open('ann')
     append(first, 'jam').catch(ignore)
@@ -111,7 +111,7 @@ describe('[V5] a room without a mailbox that the server has forgotten', () => {
     },
   )
 
-  it.each(everyNth(steps(20, 100), 7))('loses neither list if his page is killed %i ms into that', async (ms) => {
+  it.each(everyNth(steps(20, 100), 20, 7))('loses neither list if his page is killed %i ms into that', async (ms) => {
     const { open, network, ben } = await planSecondFounding()
     await open('ann')
     await network.advance(ms)
@@ -164,7 +164,7 @@ describe('[V4] a variable that her next visit does not open', () => {
     expect(valuesOf(cat)).toEqual(['his'])
   })
 
-  it.each(everyNth(steps(24, 15), 8))('is judged if that visit is killed after %i ms', async (ms) => {
+  it.each(everyNth(steps(24, 15), 24, 8))('is judged if that visit is killed after %i ms', async (ms) => {
     const { comeBack, network, done } = await planSilence(0, setHers)
     const killed = await comeBack()
     await network.advance(ms)
@@ -190,64 +190,72 @@ describe('[V4] a variable that her next visit does not open', () => {
   })
 })
 
-describe.each(['offline', 'silent'] as const)('[X10] a secret in a browser that lacks the room and is %s', (line) => {
-  it.each(['has the room', 'has no such room'])('loads no view, and keeps her writes if the server %s', async (how) => {
-    const { open, network, doubles, done, until, secret } = await planVisits()
-    if (how === 'has the room') {
-      const ann = await open('ann', '/', { secret })
-      await done(Promise.all([ann.room.store.set('title', 'Trip'), listOf(ann).set(['tea'])]))
-      await ann.shows('Saved')
-      await ann.close()
-    }
-    doubles.setLine('ben', line)
-    const ben = await open('ben', '/', { secret })
-    ben.setOnline(line !== 'offline')
-    const views = [ben.room.store.observe('title'), ben.room.store.observeAll(''), listOf(ben)] as const
-    for (const view of views) view.subscribe(ignore)
-    const written = Promise.all([ben.room.store.set('note', 'hers'), ben.room.variable('mood').set('fine')])
-    await network.advance(40_000)
-    expect([ben.room.status === 'ready', ...views.map(({ isLoaded }) => isLoaded)]).not.toContain(true)
-    expect(ben.status()).toMatch(/^This room is not on this device yet · (You are offline|The server does not answer)/)
-    doubles.setLine('ben', 'up')
-    ben.setOnline(true)
-    await until(() => ben.status() === 'Saved', 60_000)
-    await done(written)
-    expect([views[0].current?.value, views[2].current]).toEqual(
-      how === 'has the room' ? ['Trip', ['tea']] : [undefined, []],
+describe.each(everyNth(['offline', 'silent'] as const, 2, 1))(
+  '[X10] a secret in a browser that lacks the room and is %s',
+  (line) => {
+    it.each(everyNth(['has the room', 'has no such room'], 2))(
+      'loads no view, and keeps her writes if the server %s',
+      async (how) => {
+        const { open, network, doubles, done, until, secret } = await planVisits()
+        if (how === 'has the room') {
+          const ann = await open('ann', '/', { secret })
+          await done(Promise.all([ann.room.store.set('title', 'Trip'), listOf(ann).set(['tea'])]))
+          await ann.shows('Saved')
+          await ann.close()
+        }
+        doubles.setLine('ben', line)
+        const ben = await open('ben', '/', { secret })
+        ben.setOnline(line !== 'offline')
+        const views = [ben.room.store.observe('title'), ben.room.store.observeAll(''), listOf(ben)] as const
+        for (const view of views) view.subscribe(ignore)
+        const written = Promise.all([ben.room.store.set('note', 'hers'), ben.room.variable('mood').set('fine')])
+        await network.advance(40_000)
+        expect([ben.room.status === 'ready', ...views.map(({ isLoaded }) => isLoaded)]).not.toContain(true)
+        expect(ben.status()).toMatch(
+          /^This room is not on this device yet · (You are offline|The server does not answer)/,
+        )
+        doubles.setLine('ben', 'up')
+        ben.setOnline(true)
+        await until(() => ben.status() === 'Saved', 60_000)
+        await done(written)
+        expect([views[0].current?.value, views[2].current]).toEqual(
+          how === 'has the room' ? ['Trip', ['tea']] : [undefined, []],
+        )
+        expect([views[1].current.get('note')?.value, ben.room.variable('mood').current]).toEqual(['hers', 'fine'])
+      },
     )
-    expect([views[1].current.get('note')?.value, ben.room.variable('mood').current]).toEqual(['hers', 'fine'])
-  })
 
-  it.each(['has the room', 'has no such room'])('keeps them if her tab ends, and the server %s', async (how) => {
-    const { open, network, doubles, done, secret } = await planVisits()
-    if (how === 'has the room') {
-      const ann = await open('ann', '/', { secret })
-      await done(ann.room.store.set('title', 'Trip'))
-      await ann.shows('Saved')
-      await ann.close()
-    }
-    doubles.setLine('ben', line)
-    const first = await open('ben', '/', { secret })
-    for (const key of ['title', 'note']) first.room.store.set(key, 'hers').catch(ignore)
-    await network.advance(1_000)
-    first.page.crash()
-    doubles.setLine('ben', 'up')
-    const ben = await open('ben', '/', { secret })
-    const listed = listedBy(ben)
-    await network.advance(20_000)
-    const values = (await done(ben.room.store.entries(''))).map(({ key, value }) => `${key}: ${value}`)
-    expect([values, listed()]).toEqual(
-      how === 'has the room' ? [['note: hers', 'title: Trip'], ['title: hers']] : [['note: hers', 'title: hers'], []],
-    )
-  })
+    it.each(['has the room', 'has no such room'])('keeps them if her tab ends, and the server %s', async (how) => {
+      const { open, network, doubles, done, secret } = await planVisits()
+      if (how === 'has the room') {
+        const ann = await open('ann', '/', { secret })
+        await done(ann.room.store.set('title', 'Trip'))
+        await ann.shows('Saved')
+        await ann.close()
+      }
+      doubles.setLine('ben', line)
+      const first = await open('ben', '/', { secret })
+      for (const key of ['title', 'note']) first.room.store.set(key, 'hers').catch(ignore)
+      await network.advance(1_000)
+      first.page.crash()
+      doubles.setLine('ben', 'up')
+      const ben = await open('ben', '/', { secret })
+      const listed = listedBy(ben)
+      await network.advance(20_000)
+      const values = (await done(ben.room.store.entries(''))).map(({ key, value }) => `${key}: ${value}`)
+      expect([values, listed()]).toEqual(
+        how === 'has the room' ? [['note: hers', 'title: Trip'], ['title: hers']] : [['note: hers', 'title: hers'], []],
+      )
+    })
 
-  it('opens an empty room with create: true', async () => {
-    const { open, doubles, until, secret } = await planVisits()
-    doubles.setLine('ben', line)
-    const { room } = await open('ben', '/', { secret, create: true })
-    await until(() => room.status === 'ready')
-  })
-})
+    it('opens an empty room with create: true', async () => {
+      const { open, doubles, until, secret } = await planVisits()
+      doubles.setLine('ben', line)
+      const { room } = await open('ben', '/', { secret, create: true })
+      await until(() => room.status === 'ready')
+    })
+  },
+)
 
 describe('[X7][V5] a server that has lost its disk', () => {
   /** The newcomer Ben has named the empty room, in so many copies. */
@@ -282,16 +290,19 @@ describe('[X7][V5] a server that has lost its disk', () => {
     await expectOlderRoom(await open('ann'))
   })
 
-  it.each(everyNth(steps(10, 60), 5))('gets them back if he stays, and writes %i ms after she has come', async (ms) => {
-    const { open, network, ben, expectOlderRoom } = await planLoss(5)
-    const ann = await open('ann')
-    listOf(ann).subscribe(ignore)
-    await network.advance(ms)
-    ben.room.store.set('count', 9).catch(ignore)
-    await expectOlderRoom(ann, ben)
-  })
+  it.each(everyNth(steps(10, 60), 10))(
+    'gets them back if he stays, and writes %i ms after she has come',
+    async (ms) => {
+      const { open, network, ben, expectOlderRoom } = await planLoss(5)
+      const ann = await open('ann')
+      listOf(ann).subscribe(ignore)
+      await network.advance(ms)
+      ben.room.store.set('count', 9).catch(ignore)
+      await expectOlderRoom(ann, ben)
+    },
+  )
 
-  it.each(everyNth(steps(20, 20), 7))('gets them back if her first return is killed after %i ms', async (ms) => {
+  it.each(everyNth(steps(20, 20), 20, 7))('gets them back if her first return is killed after %i ms', async (ms) => {
     const { open, network, ben, expectOlderRoom } = await planLoss(5)
     await ben.crash()
     const killed = await open('ann')

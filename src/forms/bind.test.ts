@@ -1,6 +1,7 @@
 // @vitest-environment jsdom
 /** What needs virtual time or no real browser. `test/browser/forms.spec.ts` has the controls and the frameworks. */
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { peerOf } from '../client/entry-peer.js'
 import { LimitExceededError, type Room } from '../index.js'
 import { planWitnessedTrip } from '../mailbox/test-trip.js'
@@ -76,7 +77,7 @@ it("lets a page type under its own lock with the owner 'comity:edit', which outl
   expect([holder(), his.value, his.readOnly]).toEqual(['ann', 'None!', true])
 })
 
-it.each([undefined, 1_000])('releases a field after a pause, with idle: %s', async (idle) => {
+it.each(everyNth([undefined, 1_000], 2))('releases a field after a pause, with idle: %s', async (idle) => {
   const { ann, ben, holder, until, network } = await meet()
   const [{ note }, his] = [await show(ann.room, undefined, { idle }), (await show(ben.room)).note]
   await until(() => !note.readOnly)
@@ -131,23 +132,26 @@ it('keeps a text that is too long while a colleague writes, and lists it once it
   expect([await ben.store(), note.validity.valid]).toEqual([{ 'f/note': 'Of Ben' }, true])
 })
 
-it('keeps a text that a full room refuses, and saves it when she leaves the field later', async () => {
-  const { ann, ben, until, network, done } = await meet()
-  const { note } = await show(ann.room)
-  const filler = new Uint8Array(65_000)
-  for (let at = 0; at < 258; at += 3)
-    await done(Promise.all([0, 1, 2].map((more) => ann.room.store.set(`${at + more}`, filler))))
-  const text = 'x'.repeat(10_000)
-  type(note, text)
-  await until(() => !note.validity.valid)
-  type(note, '!')
-  await network.advance(6_000)
-  expect(note.validationMessage).toBe('Not saved: the room is full. The limit is 16,777,216 bytes.')
-  await done(ann.room.store.delete('0'))
-  note.dispatchEvent(new Event('change', { bubbles: true }))
-  await until(() => ben.room.store.observe('f/note').current?.value === `None${text}!`)
-  expect(note.validity.valid).toBe(true)
-})
+it.runIf(isThorough)(
+  'keeps a text that a full room refuses, and saves it when she leaves the field later',
+  async () => {
+    const { ann, ben, until, network, done } = await meet()
+    const { note } = await show(ann.room)
+    const filler = new Uint8Array(65_000)
+    for (let at = 0; at < 258; at += 3)
+      await done(Promise.all([0, 1, 2].map((more) => ann.room.store.set(`${at + more}`, filler))))
+    const text = 'x'.repeat(10_000)
+    type(note, text)
+    await until(() => !note.validity.valid)
+    type(note, '!')
+    await network.advance(6_000)
+    expect(note.validationMessage).toBe('Not saved: the room is full. The limit is 16,777,216 bytes.')
+    await done(ann.room.store.delete('0'))
+    note.dispatchEvent(new Event('change', { bubbles: true }))
+    await until(() => ben.room.store.observe('f/note').current?.value === `None${text}!`)
+    expect(note.validity.valid).toBe(true)
+  },
+)
 
 it('shows the markup for a stored value of another type, and lets a person replace it', async () => {
   const { ann, ben, until } = await meet()

@@ -12,7 +12,7 @@ const ends = [
   ...everyNth([300, 2_000, 10_000], 3).map((ms) => ['close', ms] as const),
 ] as const
 
-it.each(ends)(
+it.each(everyNth(ends, 3))(
   '[S26] she types before her first visit has loaded, and her tab ends by a %s after %i ms',
   async (end, ms) => {
     const { open, sitDown, network, until } = await planForms({ phone: '555', finding: { severity: '3' } })

@@ -1,7 +1,7 @@
 // @vitest-environment jsdom
 /** Two people's changes of one bound key, without options. */
 import { expect, it, vi } from 'vitest'
-import { everyNth, range } from '../../test/thorough.js'
+import { everyNth, isThorough, range } from '../../test/thorough.js'
 import { mergingOf } from '../app/merging/merging.js'
 import { BrowserMerges } from '../tabs/merges.js'
 import { planForms } from './test-people.js'
@@ -56,7 +56,7 @@ it('[N13] keeps the changes of two members of a record, and asks nothing', async
   expect([...reasons]).toEqual(['pending'])
 })
 
-it('[N13] keeps the changes of line 1 and line 4 of a textarea', async () => {
+it.runIf(isThorough)('[N13] keeps the changes of line 1 and line 4 of a textarea', async () => {
   const story = await part(
     (ann) => ann.type('notes', replace('one', 'ONE')),
     (bob) => bob.type('notes', replace('four', 'FOUR')),
@@ -64,7 +64,7 @@ it('[N13] keeps the changes of line 1 and line 4 of a textarea', async () => {
   expect(await settled(story, story.bob, 'notes')).toBe('ONE\ntwo\nthree\nFOUR')
 })
 
-it("[N13] takes the markup's text for the base of a key that the room has not had", async () => {
+it.runIf(isThorough)("[N13] takes the markup's text for the base of a key that the room has not had", async () => {
   const story = await planForms({})
   const { network, sitDown, ann: first } = story
   const html = '<textarea name="notes">Site:\nDate:</textarea>'
@@ -81,11 +81,17 @@ it("[N13] takes the markup's text for the base of a key that the room has not ha
   expect(await settled(story, bob, 'notes')).toBe('Site: Mill\nDate: Monday')
 })
 
-it.each([
-  ['Keep the current value', 'It drips.'],
-  ['Use the unsaved value', 'It pours.'],
-  ['Keep both', 'It drips. It pours.'],
-])('[N13] asks only about the same sentence, and "%s" keeps all else', async (answer, sentence) => {
+it.each(
+  everyNth(
+    [
+      ['Keep the current value', 'It drips.'],
+      ['Use the unsaved value', 'It pours.'],
+      ['Keep both', 'It drips. It pours.'],
+    ] as const,
+    3,
+    2,
+  ),
+)('[N13] asks only about the same sentence, and "%s" keeps all else', async (answer, sentence) => {
   const story = await part(
     (ann) => ann.type('text', () => 'It drips. Call us.') && ann.control('isFixed').click(),
     (bob) => bob.type('text', () => 'It pours. Call them.\nUrgent') && bob.choose('severity', '2'),
@@ -115,7 +121,7 @@ it('[N13] merges nothing inside a field of one line, and asks under its label', 
   expect(bar.texts('.notice')[0]).toContain('“Phone”')
 })
 
-it('[N13] "Keep all current values" keeps what does not overlap', async () => {
+it.runIf(isThorough)('[N13] "Keep all current values" keeps what does not overlap', async () => {
   const story = await part(
     (ann) => ann.type('phone', add('1')) && ann.choose('severity', '2') && ann.type('notes', replace('one', 'uno')),
     async (bob) => {
@@ -138,7 +144,7 @@ it('[N13] "Keep all current values" keeps what does not overlap', async () => {
 const signOff: Work = (ann) => ann.set('f/finding', { ...start.finding, signedBy: 'Ann' } as never)
 const disable: Work = (bob) => Object.assign(bob.control('severity'), { disabled: true })
 
-it.each<[string, Work, Work, string[], string[]]>([
+it.runIf(isThorough).each<[string, Work, Work, string[], string[]]>([
   [
     'a member without a control has changed',
     signOff,
@@ -190,7 +196,7 @@ it('[N13] merges a choice that her lock has refused, once she has finished', asy
   expect(await settled(story, bob, 'finding')).toMatchObject({ text: 'It leaks. Badly. Still.', severity: '3' })
 })
 
-it('[N13] merges a write that has first waited for her lock', async () => {
+it.runIf(isThorough)('[N13] merges a write that has first waited for her lock', async () => {
   const story = await meet(start)
   const { ann, bob, network, until } = story
   network.goOffline('bob')
@@ -266,7 +272,7 @@ const instants = everyNth(range(16, 800, 20), 16, 3)
 
 for (const company of ['leads', 'follows', 'is alone'])
   for (const line of ['offline', 'silent'] as const)
-    it.each(instants)(
+    it.runIf(isThorough || (company === 'leads' && line === 'silent')).each(instants)(
       `[N13] merges if his line goes ${line} after %i ms of typing, while he ${company}`,
       async (dropAt) => {
         const story = await planForms(start, { latency: 40 })
@@ -291,7 +297,7 @@ for (const company of ['leads', 'follows', 'is alone'])
       },
     )
 
-it.each([
+it.runIf(isThorough).each([
   ['both keep those line ends', 'Uno\r\nTwo\r\nThree'],
   ['one of them leaves only LF', 'Uno\nTwo\nThree'],
 ])('[N13] merges two lines of a text with CRLF, if %s', async (_, text) => {

@@ -157,7 +157,7 @@ describe("[U8] an author's flush()", () => {
     expect(await soon(flushing, 60_000)).toBe('Minutes of May')
   })
 
-  it('waits for a majority, says so, and begins no fork', async () => {
+  it.runIf(isThorough)('waits for a majority, says so, and begins no fork', async () => {
     const { ann, editor, open, network, soon, until } = await createDesk(undefined, { partition: 'continue' })
     const author = await open('author')
     const bob = await editor('bob', false)
@@ -202,7 +202,7 @@ describe('[U13] large edits', { timeout: 120_000 }, () => {
     expect(author.errors).toEqual([])
   })
 
-  it('five letters in 3 MB arrive at a member that has restarted', async () => {
+  it.runIf(isThorough)('five letters in 3 MB arrive at a member that has restarted', async () => {
     const desk = await createDesk()
     desk.ann.text.insert(0, 'x'.repeat(3_000_000))
     const author = await desk.open('author')
@@ -214,7 +214,7 @@ describe('[U13] large edits', { timeout: 120_000 }, () => {
     expect(author.errors).toEqual([])
   })
 
-  it.for(['never' as const, ...(isThorough ? [0, 50, 100, 200, 400, 600] : [200])])(
+  it.for(['never' as const, ...(isThorough ? [0, 50, 100, 200, 400, 600] : [])])(
     'a paste of 2 MB and the next edit arrive, with a restart at ms: %s',
     async (at) => {
       const desk = await createDesk()

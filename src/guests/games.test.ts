@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import { type ReplicateOptions, replicate } from '../reducer/index.js'
 import { inFlightMax } from './limits.js'
 import { createTable, log } from './test-table.js'
@@ -194,27 +195,30 @@ describe('online', () => {
     reduce: (state, { users }) => [...state, users.join()],
   }
 
-  it('[U10] counts a guest once through a reload and a change of member, beside a member that serves none', async () => {
-    const { dealer, player, join, network, until } = await createTable(lists, { isGuestAction: () => false })
-    const plain = replicate((await join('plain', { user: 'plain' })).room, 'game', lists)
-    const laptop = await dealer('laptop')
-    const ann = await player(await laptop.invite('ann'), 'ann')
-    await network.advance(20_000)
-    ann.page.close()
-    const again = await player(ann.ticket, 'ann')
-    await dealer('tablet')
-    await network.advance(20_000)
-    laptop.page.crash()
-    await network.advance(30_000)
-    await expect(again.act({ type: 'online', users: [] })).rejects.toMatchObject({ reason: 'not-allowed' })
-    again.page.freeze(30_000)
-    expect(await until(() => plain.confirmed.at(-1) === 'plain,tablet')).toBeLessThan(21_000)
-    await network.advance(20_000)
-    expect(plain.confirmed.slice(1)).toEqual([
-      ...['plain,laptop', 'plain,laptop,ann', 'plain,laptop,ann,tablet'],
-      ...['plain,ann,tablet', 'plain,tablet', 'plain,tablet,ann'],
-    ])
-  })
+  it.runIf(isThorough)(
+    '[U10] counts a guest once through a reload and a change of member, beside a member that serves none',
+    async () => {
+      const { dealer, player, join, network, until } = await createTable(lists, { isGuestAction: () => false })
+      const plain = replicate((await join('plain', { user: 'plain' })).room, 'game', lists)
+      const laptop = await dealer('laptop')
+      const ann = await player(await laptop.invite('ann'), 'ann')
+      await network.advance(20_000)
+      ann.page.close()
+      const again = await player(ann.ticket, 'ann')
+      await dealer('tablet')
+      await network.advance(20_000)
+      laptop.page.crash()
+      await network.advance(30_000)
+      await expect(again.act({ type: 'online', users: [] })).rejects.toMatchObject({ reason: 'not-allowed' })
+      again.page.freeze(30_000)
+      expect(await until(() => plain.confirmed.at(-1) === 'plain,tablet')).toBeLessThan(21_000)
+      await network.advance(20_000)
+      expect(plain.confirmed.slice(1)).toEqual([
+        ...['plain,laptop', 'plain,laptop,ann', 'plain,laptop,ann,tablet'],
+        ...['plain,ann,tablet', 'plain,tablet', 'plain,tablet,ann'],
+      ])
+    },
+  )
 })
 
 describe('shareGame', () => {

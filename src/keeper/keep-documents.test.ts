@@ -128,18 +128,21 @@ describe('a server that keeps documents', () => {
     expect([await read('notes', restored), await read('agenda', restored)]).toEqual(['first', 'second'])
   })
 
-  it('gives Node no cause for a warning, with many flushes and many documents in a backup', async () => {
-    const warned = vi.fn()
-    process.on('warning', warned)
-    endings.push(() => process.off('warning', warned))
-    const { visit, write } = await serve()
-    await write(Object.fromEntries(Array.from({ length: 15 }, (_, i) => [`note ${i}`, 'text'])))
-    const { room, open } = await visit()
-    const { provider } = await open()
-    await Promise.all(Array.from({ length: 15 }, () => provider.flush()))
-    expect((await room.import(await room.export())).written).toBe(16)
-    expect(warned.mock.calls).toEqual([])
-  })
+  it.runIf(isThorough)(
+    'gives Node no cause for a warning, with many flushes and many documents in a backup',
+    async () => {
+      const warned = vi.fn()
+      process.on('warning', warned)
+      endings.push(() => process.off('warning', warned))
+      const { visit, write } = await serve()
+      await write(Object.fromEntries(Array.from({ length: 15 }, (_, i) => [`note ${i}`, 'text'])))
+      const { room, open } = await visit()
+      const { provider } = await open()
+      await Promise.all(Array.from({ length: 15 }, () => provider.flush()))
+      expect((await room.import(await room.export())).written).toBe(16)
+      expect(warned.mock.calls).toEqual([])
+    },
+  )
 
   it.each(
     everyNth(
@@ -206,10 +209,15 @@ describe('a server that keeps documents', () => {
     })
   })
 
-  it.each([
-    ['state', (hash: string) => ['data', hash, 'state', 16_000]],
-    ['head', (hash: string) => ['head', hash]],
-  ])('tells of a damaged %s, and gets the document back from a page', async (part, keyOf) => {
+  it.each(
+    everyNth(
+      [
+        ['state', (hash: string) => ['data', hash, 'state', 16_000]],
+        ['head', (hash: string) => ['head', hash]],
+      ] as const,
+      2,
+    ),
+  )('tells of a damaged %s, and gets the document back from a page', async (part, keyOf) => {
     const first = await serve()
     const ann = await first.visit()
     const { provider, text } = await ann.open()

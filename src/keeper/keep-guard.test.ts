@@ -78,32 +78,35 @@ it('[W3] each callback of serve that throws or rejects is a line in the log, and
   expect(log).not.toContain('a removed listener')
 })
 
-it("[W3] a source whose getter throws on a page's value fails as a view does, also after a restart", async () => {
-  const office = await startOffice({
-    serve({ room, guests }) {
-      const title = room.variable<string>('title')
-      guests.share('loud', {
-        subscribe: (listener) => title.subscribe(listener),
-        get current() {
-          return title.current?.toUpperCase() ?? ''
-        },
-      })
-    },
-  })
-  const { address, ticket } = await office.found()
-  const { room } = await office.edit(address)
-  await room.variable('title').set(7, { acks: 1 })
-  await room.leave()
-  await office.restart()
+it.runIf(isThorough)(
+  "[W3] a source whose getter throws on a page's value fails as a view does, also after a restart",
+  async () => {
+    const office = await startOffice({
+      serve({ room, guests }) {
+        const title = room.variable<string>('title')
+        guests.share('loud', {
+          subscribe: (listener) => title.subscribe(listener),
+          get current() {
+            return title.current?.toUpperCase() ?? ''
+          },
+        })
+      },
+    })
+    const { address, ticket } = await office.found()
+    const { room } = await office.edit(address)
+    await room.variable('title').set(7, { acks: 1 })
+    await room.leave()
+    await office.restart()
 
-  const onError = vi.fn()
-  const loud = (await office.look(ticket, { onError })).guest.observe('loud')
-  loud.subscribe(() => {})
-  await until(() => expect(onError.mock.calls).toMatchObject([[{ name: 'ShareError', reason: 'view' }]]))
-  expect(office.lines.join()).toContain('toUpperCase is not a function')
-  await office.server.withRoom(address, ({ room }) => room.variable('title').set('mended'))
-  await until(() => expect(loud.current).toBe('MENDED'))
-})
+    const onError = vi.fn()
+    const loud = (await office.look(ticket, { onError })).guest.observe('loud')
+    loud.subscribe(() => {})
+    await until(() => expect(onError.mock.calls).toMatchObject([[{ name: 'ShareError', reason: 'view' }]]))
+    expect(office.lines.join()).toContain('toUpperCase is not a function')
+    await office.server.withRoom(address, ({ room }) => room.variable('title').set('mended'))
+    await until(() => expect(loud.current).toBe('MENDED'))
+  },
+)
 
 it('[W3] a view or a check of rights that is async by mistake, and rejects, is a line in the log', async () => {
   const office = await startOffice({
@@ -167,7 +170,7 @@ it('[W3] damaged messages and odd values of a member leave the keeper serving, a
   const request = { type: 'import', answerTo: 'answers', document: { name: 'text', updates: [endless] } }
   const known = [Uint8Array.of(0xff), encodeValue(endless), encodeValue(request)].map((bytes) => [null, bytes] as const)
 
-  for (const [value, bytes] of [...known, ...(await fc.sample(draws, { numRuns: isThorough ? 300 : 25 }))]) {
+  for (const [value, bytes] of [...known, ...(await fc.sample(draws, { numRuns: isThorough ? 300 : 8 }))]) {
     await Promise.all(channels.map((name) => sendBytes(room, name, bytes)))
     room.presence.declare({ value })
     await Promise.all([room.store.set('key', [value]), room.variable('title').set(value ?? 0, { acks: 1 })])

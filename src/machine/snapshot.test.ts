@@ -290,7 +290,7 @@ describe('snapshots', () => {
         }
         expect(follower).toEqual(script.state)
       }),
-      { numRuns: 40 },
+      { numRuns: isThorough ? 40 : 10 },
     )
   })
 
@@ -306,7 +306,7 @@ describe('snapshots', () => {
         for (const entry of after) expect(applyEntry(follower, entry)).toEqual(applyEntry(leader, entry))
         expect(encodeMachine(follower)).toEqual(encodeMachine(state))
       }),
-      { numRuns: isThorough ? 150 : 50 },
+      { numRuns: isThorough ? 150 : 15 },
     )
   })
 
@@ -364,7 +364,7 @@ describe('snapshots', () => {
         const back = canonical(damaged)
         expect(back === null || isSame(back, damaged)).toBe(true)
       }),
-      { numRuns: isThorough ? 3_000 : 1_000 },
+      { numRuns: isThorough ? 3_000 : 300 },
     )
     expect(canonical(good.subarray(0, good.length - 1))).toBeNull()
     expect(canonical(new Uint8Array())).toBeNull()

@@ -2,7 +2,7 @@
 /** Where the text of a `useEdit` field is kept when it meets another person's, in rooms with the four options. */
 import { createElement as h } from 'react'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { everyNth } from '../../test/thorough.js'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { editKey } from '../index.js'
 import { observeSaving } from '../mailbox/index.js'
 import { planWitnessedTrip } from '../mailbox/test-trip.js'
@@ -69,7 +69,7 @@ describe('[S18][N5] a text that `useEdit` cannot save', () => {
     ['stops before its end', undefined],
     ['types on', 150],
   ] as const
-  it.each(everyNth(tunnels, 2))('is one entry after a tunnel, if she %s, with idle: %s', async (how, idle) => {
+  it.each(everyNth(tunnels, 3))('is one entry after a tunnel, if she %s, with idle: %s', async (how, idle) => {
     const { ann, ben, network, field, type, listed, reload, until } = await open(idle)
     const lengths = new Set<number>()
     ann.room.unmerged.subscribe(({ length }) => lengths.add(length))
@@ -131,7 +131,7 @@ describe('[S18][N5] a text that `useEdit` cannot save', () => {
     expect(listed()).toEqual([])
   })
 
-  it("leaves an earlier merge's entry of its key alone", async () => {
+  it.runIf(isThorough)("leaves an earlier merge's entry of its key alone", async () => {
     const { ben, network, field, type, listed, collide, until, done } = await open()
     network.goOffline('ann')
     await type(' one')
@@ -177,7 +177,7 @@ describe('[S18][N5] a text that `useEdit` cannot save', () => {
     await until(() => observeSaving(ann.room).current.state === 'saved')
   })
 
-  it("stays if she has put a listed text back, and Ben's lock has refused that", async () => {
+  it.runIf(isThorough)("stays if she has put a listed text back, and Ben's lock has refused that", async () => {
     const { ann, ben, network, field, type, listed, collide, until, done } = await open()
     await collide('of Ben', sentence)
     const his = editKey<string>(ben.room.store, 'k')
@@ -212,17 +212,20 @@ it.each(everyNth(['offline', 'silent'] as const, 2))(
   },
 )
 
-it.each(['returns', 'leaves'])("[X10] her text is listed if she %s before Ben's last known lease ends", async (how) => {
-  const { ann, ben, network, field, type, listed, enter, until, done } = await open()
-  editKey<string>(ben.room.store, 'k', { resume: true }).update(() => 'of Ben')
-  await until(() => field.holder === 'ben' && field.value === 'of Ben')
-  network.goOffline('ann')
-  await until(() => field.holder === null)
-  await type(' and Ann')
-  expect([field.state, observeSaving(ann.room).current.state]).toEqual(['asking', 'saving'])
-  if (how === 'leaves') await done(ann.room.leave())
-  network.goOnline('ann')
-  const next = how === 'leaves' ? await enter('ann') : ann
-  await until(() => listed(next).length > 0)
-  expect([listed(next), await next.store()]).toEqual([['of Ben and Ann'], { k: 'of Ben' }])
-})
+it.each(everyNth(['returns', 'leaves'], 2, 1))(
+  "[X10] her text is listed if she %s before Ben's last known lease ends",
+  async (how) => {
+    const { ann, ben, network, field, type, listed, enter, until, done } = await open()
+    editKey<string>(ben.room.store, 'k', { resume: true }).update(() => 'of Ben')
+    await until(() => field.holder === 'ben' && field.value === 'of Ben')
+    network.goOffline('ann')
+    await until(() => field.holder === null)
+    await type(' and Ann')
+    expect([field.state, observeSaving(ann.room).current.state]).toEqual(['asking', 'saving'])
+    if (how === 'leaves') await done(ann.room.leave())
+    network.goOnline('ann')
+    const next = how === 'leaves' ? await enter('ann') : ann
+    await until(() => listed(next).length > 0)
+    expect([listed(next), await next.store()]).toEqual([['of Ben and Ann'], { k: 'of Ben' }])
+  },
+)

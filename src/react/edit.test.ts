@@ -2,7 +2,7 @@
 /** What becomes of the letters in a `useEdit` field, in rooms with `defaults`. */
 import { createElement as h } from 'react'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { everyNth } from '../../test/thorough.js'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { editKey } from '../index.js'
 import { planWitnessedTrip } from '../mailbox/test-trip.js'
 import { createRepeatingNetwork } from '../testing/test-repeating.js'
@@ -43,7 +43,7 @@ async function open(idle?: number) {
 
 const faults = ['an outage', 'a merge', 'an outage before the first letter']
 
-describe.each(faults)('[S18] typing through %s', (fault) => {
+describe.each(everyNth(faults, 3, 1))('[S18] typing through %s', (fault) => {
   const turn = faults.indexOf(fault)
 
   async function typeThrough(ofBen?: string, idle?: number) {
@@ -79,7 +79,7 @@ describe.each(faults)('[S18] typing through %s', (fault) => {
   )
 })
 
-it('takes keys again after a pause, and a draft outlasts `idle`', async () => {
+it.runIf(isThorough)('takes keys again after a pause, and a draft outlasts `idle`', async () => {
   const { network, ben, field, run, type, stored } = await open(1_000)
   await type('a')
   network.partition(['Ann'])
@@ -93,19 +93,22 @@ it('takes keys again after a pause, and a draft outlasts `idle`', async () => {
   expect(field.draft).toBeUndefined()
 })
 
-it.each(['a sleep', 'a sleep and a change', 'a revocation'])('a saved text is no draft after %s', async (fault) => {
-  const { network, page, ben, field, run, type, stored } = await open()
-  await type('saved')
-  if (fault === 'a revocation') void ben.locks.revoke('k', { grace: 100 })
-  else page.freeze(15_000)
-  await network.advance(13_000)
-  const text = fault.includes('change') ? 'of Ben' : 'saved'
-  await run(ben.store.set('k', text))
-  await network.advance(8_000)
-  expect(field).toMatchObject({ value: text, draft: undefined, state: fault === 'a sleep' ? 'held' : 'lost' })
-  await type('!')
-  expect([await run(field.finish()), await stored()]).toEqual([true, `${text}!`])
-})
+it.each(everyNth(['a sleep', 'a sleep and a change', 'a revocation'], 3, 1))(
+  'a saved text is no draft after %s',
+  async (fault) => {
+    const { network, page, ben, field, run, type, stored } = await open()
+    await type('saved')
+    if (fault === 'a revocation') void ben.locks.revoke('k', { grace: 100 })
+    else page.freeze(15_000)
+    await network.advance(13_000)
+    const text = fault.includes('change') ? 'of Ben' : 'saved'
+    await run(ben.store.set('k', text))
+    await network.advance(8_000)
+    expect(field).toMatchObject({ value: text, draft: undefined, state: fault === 'a sleep' ? 'held' : 'lost' })
+    await type('!')
+    expect([await run(field.finish()), await stored()]).toEqual([true, `${text}!`])
+  },
+)
 
 it('does not bring a deleted key back before `finish`', async () => {
   const { room, ben, field, run, type, stored } = await open()
@@ -120,7 +123,7 @@ it('does not bring a deleted key back before `finish`', async () => {
   expect(await stored()).toBe('new')
 })
 
-it('lists a deleted text beside the one that she begins after a pause', async () => {
+it.runIf(isThorough)('lists a deleted text beside the one that she begins after a pause', async () => {
   const { room, ben, field, run, type } = await open()
   await type('box', 3_000)
   await run(ben.store.delete('k'))
@@ -129,7 +132,7 @@ it('lists a deleted text beside the one that she begins after a pause', async ()
   expect([field.draft, room.unmerged.current.map(({ value }) => value)]).toEqual(['es', ['box', 'es']])
 })
 
-it.each(everyNth([10, 400, 0, 30, 50], 3))(
+it.each(everyNth([10, 400, 0, 30, 50], 5))(
   'takes the next message after Enter, with keys %i ms apart',
   async (pause) => {
     const { network, room, field, run, type, stored } = await open()
@@ -156,12 +159,12 @@ it('saves what is typed right after the holder that refused it has left', async 
   expect([await run(field.finish()), await stored()]).toEqual([true, 'of Ben!'])
 })
 
-describe.each(['a write', 'a deletion', 'many writes'])('letters that cross %s', (crossing) => {
+describe.each(everyNth(['a write', 'a deletion', 'many writes'], 3, 2))('letters that cross %s', (crossing) => {
   const letters = 'abcdefghijklmnopqrstuvwxyz'
   /** The time from Ben's call to Ann's first letter, ms. A round trip takes 40, and her letters are 10 apart. */
   const instants = everyNth([5, -45, -25, -15, -5, 0, 15, 25, 45, 85], 5)
 
-  it.each(['a value', 'a function'])('are saved or in `draft`, if `set` gets %s', async (form) => {
+  it.each(everyNth(['a value', 'a function'], 2))('are saved or in `draft`, if `set` gets %s', async (form) => {
     const { network, ben, field, run, stored } = await open()
     const write = (text: string) => void (crossing === 'a deletion' ? ben.store.delete('k') : ben.store.set('k', text))
     const type = (letter: string) => {

@@ -56,7 +56,7 @@ describe.each<[string, UseText]>([
 
   const starts = ['ann', 'ben', 'cat'].flatMap((name) => Array.from({ length: 12 }, (_, i) => [name, 10 * i] as const))
   // Ann has last week's copy, Ben has the latest one, and Cat has none.
-  it.each(everyNth(starts, 8))('replaces no text that %s has not seen, %i ms after the start', async (name, ms) => {
+  it.each(everyNth(starts, 24))('replaces no text that %s has not seen, %i ms after the start', async (name, ms) => {
     const { network, open, enter, save } = await planText()
     await save('ann', 'Last week.')
     await save('ben', 'A page of text.')

@@ -3,6 +3,7 @@ import { Activity, createElement as h, type ReactNode, useEffect, useState } fro
 import { hydrateRoot } from 'react-dom/client'
 import { renderToString } from 'react-dom/server'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { installed } from '../client/join.js'
 import { createSecret, type JoinOptions, type Lock, type Room } from '../index.js'
 import { mailbox } from '../mailbox/index.js'
@@ -183,35 +184,38 @@ describe('RoomProvider', () => {
     await render(named('r', status, { secret: undefined } as never)).until(/^TypeError: options.secret/)
   })
 
-  it.each(['name', 'room'])('by %s, keeps its children when the same user joins the same room again', async (how) => {
-    let mounts = 0
-    const use = () => {
-      const [mount] = useState(() => ++mounts)
-      useChannel('c', () => {})
-      usePresence()
-      useWaiting()
-      useStore('k', { initial: 0 })
-      useEdit('e', { initial: '' })
-      const [value] = useVariable('v', { initial: 0 })
-      const { state } = useObservable(useRoom().members).find(({ self }) => self) ?? {}
-      return `${state} ${value} ${useLock('x', { want: true }).state} ${mount}`
-    }
-    const view = render(null)
-    let room: Room | undefined
-    async function show(state: string, user: string): Promise<string | undefined> {
-      if (how === 'room') {
-        await room?.leave()
-        room = await page.join('r', { state, user })
+  it.each(everyNth(['name', 'room'], 2))(
+    'by %s, keeps its children when the same user joins the same room again',
+    async (how) => {
+      let mounts = 0
+      const use = () => {
+        const [mount] = useState(() => ++mounts)
+        useChannel('c', () => {})
+        usePresence()
+        useWaiting()
+        useStore('k', { initial: 0 })
+        useEdit('e', { initial: '' })
+        const [value] = useVariable('v', { initial: 0 })
+        const { state } = useObservable(useRoom().members).find(({ self }) => self) ?? {}
+        return `${state} ${value} ${useLock('x', { want: true }).state} ${mount}`
       }
-      view.show(room ? given(room, use) : named('r', use, { state, user }))
-      await view.until(new RegExp(`^${state} 7 held`))
-      return view.element.textContent.split(' ').at(-1)
-    }
-    await (await network.page().join('r')).variable('v').set(7)
-    const first = await show('first', 'ann')
-    expect(await show('second', 'ann')).toBe(first)
-    expect(await show('third', 'ben')).not.toBe(first)
-  })
+      const view = render(null)
+      let room: Room | undefined
+      async function show(state: string, user: string): Promise<string | undefined> {
+        if (how === 'room') {
+          await room?.leave()
+          room = await page.join('r', { state, user })
+        }
+        view.show(room ? given(room, use) : named('r', use, { state, user }))
+        await view.until(new RegExp(`^${state} 7 held`))
+        return view.element.textContent.split(' ').at(-1)
+      }
+      await (await network.page().join('r')).variable('v').set(7)
+      const first = await show('first', 'ann')
+      expect(await show('second', 'ann')).toBe(first)
+      expect(await show('third', 'ben')).not.toBe(first)
+    },
+  )
 
   it('does not leave a room that it was given', async () => {
     const room = await page.join('r')
@@ -293,18 +297,21 @@ describe('reading', () => {
     expect(complaints.splice(0)).toEqual([expect.stringContaining('has trouble with its mailbox')])
   })
 
-  it('[X10] useWaiting has the reason of a call that waits for a slow list, until its answer', async () => {
-    const options = { defaults: '2027-02', signaling: '/signal', mailbox: mailbox('/signal') } as const
-    const own = await page.join('r', { ...options, secret: await createSecret('r') })
-    const view = render(given(own, () => `${status()} ${useWaiting()?.reason ?? 'none'}`))
-    await network.advance(10_000)
-    const delays = [2_800]
-    doublesOf(network).mailbox.delay = () => delays.pop() ?? 0
-    const ticket = own.counter('tickets').add(1)
-    await view.until('ready loading')
-    await ticket
-    await view.until('ready none')
-  })
+  it.runIf(isThorough)(
+    '[X10] useWaiting has the reason of a call that waits for a slow list, until its answer',
+    async () => {
+      const options = { defaults: '2027-02', signaling: '/signal', mailbox: mailbox('/signal') } as const
+      const own = await page.join('r', { ...options, secret: await createSecret('r') })
+      const view = render(given(own, () => `${status()} ${useWaiting()?.reason ?? 'none'}`))
+      await network.advance(10_000)
+      const delays = [2_800]
+      doublesOf(network).mailbox.delay = () => delays.pop() ?? 0
+      const ticket = own.counter('tickets').add(1)
+      await view.until('ready loading')
+      await ticket
+      await view.until('ready none')
+    },
+  )
 
   it('useStatus follows a partition', async () => {
     const [own] = await rooms()

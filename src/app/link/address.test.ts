@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest'
 import * as Y from 'yjs'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { createSecret, RoomAuthError } from '../../index.js'
 import { ComityProvider } from '../../yjs/index.js'
 import { inviteLink, nameRoom, openRoom } from '../index.js'
@@ -36,7 +37,7 @@ it("without a link it opens the tab's room, else the latest, and leaves another 
   expect(inviteLink(reloaded.room)).toBe(link)
 })
 
-it('lists a room once, whatever a mail program has made of its link', async () => {
+it.runIf(isThorough)('lists a room once, whatever a mail program has made of its link', async () => {
   const { open } = await planVisits()
   const link = inviteLink((await open('ann')).room)
   const secret = secretOf(link)
@@ -115,22 +116,25 @@ it.each(['/%23invite=S', '/plan?color=%23fff%23invite%3DS', '/%23/plan?invite=S#
   },
 )
 
-it('says that a room is new until its first write, also after a reload, and takes a link there', async () => {
-  const { open, link, secret, done, until } = await planVisits()
-  const first = await open('ann')
-  await first.shows('Saved')
-  await first.close()
-  const ann = await open('ann', first.location.href, {}, { sessionStorage: first.sessionStorage })
-  expect(ann.texts('.news > *')).toEqual(['This is a new room.', 'I have a link'])
-  await ann.press('I have a link')
-  ann.type('Paste a link', `https://app.test${link}`)
-  await ann.press('Open')
-  await until(() => ann.location.hash === `#invite=${secret}`)
-  await done(ann.room.store.set('milk', 1))
-  expect(ann.texts('.news > *, .panel *')).toEqual([])
-  const later = await open('ann', first.location.href, {}, { sessionStorage: first.sessionStorage })
-  expect(later.texts('.news > *')).toEqual([])
-})
+it.runIf(isThorough)(
+  'says that a room is new until its first write, also after a reload, and takes a link there',
+  async () => {
+    const { open, link, secret, done, until } = await planVisits()
+    const first = await open('ann')
+    await first.shows('Saved')
+    await first.close()
+    const ann = await open('ann', first.location.href, {}, { sessionStorage: first.sessionStorage })
+    expect(ann.texts('.news > *')).toEqual(['This is a new room.', 'I have a link'])
+    await ann.press('I have a link')
+    ann.type('Paste a link', `https://app.test${link}`)
+    await ann.press('Open')
+    await until(() => ann.location.hash === `#invite=${secret}`)
+    await done(ann.room.store.set('milk', 1))
+    expect(ann.texts('.news > *, .panel *')).toEqual([])
+    const later = await open('ann', first.location.href, {}, { sessionStorage: first.sessionStorage })
+    expect(later.texts('.news > *')).toEqual([])
+  },
+)
 
 it.each(['a variable', 'a document'])('a room is new until %s changes, and not only until that opens', async (kind) => {
   const { open, network, done } = await planVisits()
@@ -147,7 +151,7 @@ it.each(['a variable', 'a document'])('a room is new until %s changes, and not o
   expect(texts('.news button')).toEqual([])
 })
 
-it('a name is no work, a second person ends the news, and an invited page has none', async () => {
+it.runIf(isThorough)('a name is no work, a second person ends the news, and an invited page has none', async () => {
   const { beAsked, openAs, until } = await planVisits()
   // The app ends during its first question, and starts again.
   await (await beAsked('ann')).close()
@@ -164,10 +168,15 @@ it('a name is no work, a second person ends the news, and an invited page has no
   await until(() => ann.texts('.news > *').length === 0)
 })
 
-it.each([
-  ['a row of its own', undefined, /^#invite=[\da-f]{40}$/],
-  ['#new where storage is blocked', blockedStorage, /^#new$/],
-])('"New room" leads to %s, which this browser founds', async (_, localStorage, anchor) => {
+it.each(
+  everyNth(
+    [
+      ['a row of its own', undefined, /^#invite=[\da-f]{40}$/],
+      ['#new where storage is blocked', blockedStorage, /^#new$/],
+    ] as const,
+    2,
+  ),
+)('"New room" leads to %s, which this browser founds', async (_, localStorage, anchor) => {
   const { open, until } = await planVisits()
   const storages = localStorage && { localStorage }
   const first = await open('ann', '/', {}, storages)

@@ -1,4 +1,5 @@
 import { expect, it, vi } from 'vitest'
+import { isThorough } from '../../../test/thorough.js'
 import type { Room } from '../../index.js'
 import { colorOf, inviteLink, type NameAnswer, observePeople, openRoom } from '../index.js'
 import { planVisits } from '../test-window.js'
@@ -80,7 +81,7 @@ it('an invited browser that is offline says so, and asks only when it has the na
   expect(safari.texts('.notice button')).toEqual(['Join', 'I am Ann'])
 })
 
-it('an answer that comes before the names waits for them, and is checked against them', async () => {
+it.runIf(isThorough)('an answer that comes before the names waits for them, and is checked against them', async () => {
   const { load, link, until, network } = await afterAnn()
   network.goOffline('safari')
   const safari = load('safari', link)
@@ -114,7 +115,7 @@ it('refuses a name of invisible marks alone', async () => {
   }
 })
 
-it('tells two people apart who give one name at once', async () => {
+it.runIf(isThorough)('tells two people apart who give one name at once', async () => {
   const { beAsked, link, done, until, network } = await afterAnn()
   const tabs = [await beAsked('ben', link), await beAsked('other ben', link)]
   for (const tab of tabs) tab.type('Your name', 'Ben')
@@ -127,25 +128,28 @@ it('tells two people apart who give one name at once', async () => {
   expect((await beAsked('cat', link)).texts('.known button')).toEqual(['I am Ann', 'I am Ben', 'I am Ben (2)'])
 })
 
-it('shows four people by their initials and colours, counts the others, and lists all at a tap', async () => {
-  const { open, enter, link, secret, done, until } = await afterAnn()
-  const ann = await open('chat app', link, { askName: true })
-  for (const name of ['Ben Lee', 'أحمد', 'Cat', 'Dan', 'Eve', 'Fay']) {
-    const { room } = await enter(name, { secret: link.slice(-secret.length) })
-    await done(namesOf(room).get(room.user).set(name))
-  }
-  await done(namesOf(ann.room).get('gone').set('Abe'))
-  await until(() => ann.texts('.faces')[0] === '+3')
-  const faces = [...(ann.bar()?.querySelectorAll<HTMLElement>('[part=person]') ?? [])]
-  expect(faces.map(({ dataset }) => dataset['initials'])).toEqual(['A', 'BL', 'C', 'D'])
-  await ann.press('+3')
-  expect(ann.texts('li')).toEqual(['Ann (you)', 'Ben Lee', 'Cat', 'Dan', 'Eve', 'Fay', 'أحمد', 'AbeAwayRemove'])
-  expect(ann.texts('li bdi')).toContain('أحمد')
-  expect(new Set(Array.from({ length: 200 }, (_, i) => colorOf(`user ${i}`))).size).toBe(16)
-  expect(() => colorOf(7 as never)).toThrow(/^user: /)
-})
+it.runIf(isThorough)(
+  'shows four people by their initials and colours, counts the others, and lists all at a tap',
+  async () => {
+    const { open, enter, link, secret, done, until } = await afterAnn()
+    const ann = await open('chat app', link, { askName: true })
+    for (const name of ['Ben Lee', 'أحمد', 'Cat', 'Dan', 'Eve', 'Fay']) {
+      const { room } = await enter(name, { secret: link.slice(-secret.length) })
+      await done(namesOf(room).get(room.user).set(name))
+    }
+    await done(namesOf(ann.room).get('gone').set('Abe'))
+    await until(() => ann.texts('.faces')[0] === '+3')
+    const faces = [...(ann.bar()?.querySelectorAll<HTMLElement>('[part=person]') ?? [])]
+    expect(faces.map(({ dataset }) => dataset['initials'])).toEqual(['A', 'BL', 'C', 'D'])
+    await ann.press('+3')
+    expect(ann.texts('li')).toEqual(['Ann (you)', 'Ben Lee', 'Cat', 'Dan', 'Eve', 'Fay', 'أحمد', 'AbeAwayRemove'])
+    expect(ann.texts('li bdi')).toContain('أحمد')
+    expect(new Set(Array.from({ length: 200 }, (_, i) => colorOf(`user ${i}`))).size).toBe(16)
+    expect(() => colorOf(7 as never)).toThrow(/^user: /)
+  },
+)
 
-it('her votes in two browsers count once', async () => {
+it.runIf(isThorough)('her votes in two browsers count once', async () => {
   const { beAsked, open, openAs, link, done, network } = await afterAnn()
   const first = await open('chat app', link, { askName: true })
   const second = await beAsked('safari', link)
@@ -161,22 +165,25 @@ it('her votes in two browsers count once', async () => {
   await done(Promise.all(votes))
 })
 
-it("tells who is here and who holds a lock, and keeps the names out of the app's variables", async () => {
-  const { openAs, beAsked, link, done, until } = await afterAnn()
-  const ben = await openAs('Ben', 'ben', link)
-  const cat = await openAs('Cat', 'cat', link)
-  const undecided = await beAsked('dan', link)
-  await done(cat.room.locks.acquire('title'))
-  const [view, people] = [ben.room.locks.observe('title'), observePeople(ben.room)]
-  await until(() => people.current.ofPeer(view.current.holder)?.name === 'Cat')
-  expect([namesIn(ben.room), people.current.ofPeer(null)]).toEqual([['Ann is away', 'Ben', 'Cat'], undefined])
-  expect([ben.texts('.people'), undecided.texts('.people')]).toEqual([['2 here: Ben (you), Cat'], []])
-  await cat.close()
-  await until(() => ben.texts('.people')[0] === 'Only you are here, Ben')
-  const variables = ben.room.variables('')
-  await done(variables.loaded)
-  expect(variables.current.size).toBe(0)
-})
+it.runIf(isThorough)(
+  "tells who is here and who holds a lock, and keeps the names out of the app's variables",
+  async () => {
+    const { openAs, beAsked, link, done, until } = await afterAnn()
+    const ben = await openAs('Ben', 'ben', link)
+    const cat = await openAs('Cat', 'cat', link)
+    const undecided = await beAsked('dan', link)
+    await done(cat.room.locks.acquire('title'))
+    const [view, people] = [ben.room.locks.observe('title'), observePeople(ben.room)]
+    await until(() => people.current.ofPeer(view.current.holder)?.name === 'Cat')
+    expect([namesIn(ben.room), people.current.ofPeer(null)]).toEqual([['Ann is away', 'Ben', 'Cat'], undefined])
+    expect([ben.texts('.people'), undecided.texts('.people')]).toEqual([['2 here: Ben (you), Cat'], []])
+    await cat.close()
+    await until(() => ben.texts('.people')[0] === 'Only you are here, Ben')
+    const variables = ben.room.variables('')
+    await done(variables.loaded)
+    expect(variables.current.size).toBe(0)
+  },
+)
 
 it('without `askName` it counts people, and not their tabs', async () => {
   const { open, until } = await planVisits()
@@ -212,24 +219,27 @@ it('a person changes her name, or says that she is another one', async () => {
   expect((await open('tablet', link, { askName: true })).room.user).toBe(user)
 })
 
-it("a second tab on a developer's computer offers to be another person, for that tab alone", async () => {
-  const { open, openAs, beAsked, done, until } = await planVisits()
-  const url = 'http://localhost:5173/'
-  const first = await openAs('Ann', 'ann', url)
-  expect(first.texts('.notice')).toEqual([])
-  const second = await open('ann', url, { askName: true })
-  await until(() => second.texts('.notice button').join() === 'Open as another person')
-  await second.press('Open as another person')
-  expect(second.location.reload).toHaveBeenCalledOnce()
-  await second.close()
-  const reloaded = await beAsked('ann', url, {}, { sessionStorage: second.sessionStorage })
-  reloaded.type('Your name', 'Ben')
-  await reloaded.press('Join')
-  await done(reloaded.opening)
-  await until(() => first.texts('.people')[0] === '2 here: Ann (you), Ben')
-  expect([first.texts('.notice'), reloaded.texts('.notice')]).toEqual([[], []])
-  expect((await open('ann', url, { askName: true })).room.user).toBe(first.room.user)
-})
+it.runIf(isThorough)(
+  "a second tab on a developer's computer offers to be another person, for that tab alone",
+  async () => {
+    const { open, openAs, beAsked, done, until } = await planVisits()
+    const url = 'http://localhost:5173/'
+    const first = await openAs('Ann', 'ann', url)
+    expect(first.texts('.notice')).toEqual([])
+    const second = await open('ann', url, { askName: true })
+    await until(() => second.texts('.notice button').join() === 'Open as another person')
+    await second.press('Open as another person')
+    expect(second.location.reload).toHaveBeenCalledOnce()
+    await second.close()
+    const reloaded = await beAsked('ann', url, {}, { sessionStorage: second.sessionStorage })
+    reloaded.type('Your name', 'Ben')
+    await reloaded.press('Join')
+    await done(reloaded.opening)
+    await until(() => first.texts('.people')[0] === '2 here: Ann (you), Ben')
+    expect([first.texts('.notice'), reloaded.texts('.notice')]).toEqual([[], []])
+    expect((await open('ann', url, { askName: true })).room.user).toBe(first.room.user)
+  },
+)
 
 it('makes the present tab another person if `window.open` gives the same window', async () => {
   const { openAs, beAsked } = await planVisits()

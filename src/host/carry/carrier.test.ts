@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { isThorough } from '../../../test/thorough.js'
 import type { ForkBase, Tie } from '../../contract/merges.js'
 import type { Command, Instruction } from '../../machine/command.js'
 import { encodeInstruction } from '../../machine/instruction.js'
@@ -800,7 +801,7 @@ describe("[N4] a write with merge: 'keys'", () => {
     ])
   })
 
-  it('takes as few rounds as a plain write', async () => {
+  it.runIf(isThorough)('takes as few rounds as a plain write', async () => {
     const [narrow, plain] = [split(), split()]
     const keys = Array.from({ length: 2_000 }, (_, i) => `ticket ${i}`)
     for (const key of keys) narrow.fork.update({ [key]: 'in' })

@@ -455,11 +455,11 @@ it('[C1][S7][S10][T1] trees, owners, priorities, several names, upgrades, revoke
         expect(decodeMachine(encodeMachine(play.script.state))).toEqual(play.script.state)
       }
     }),
-    { numRuns: isThorough ? 300 : 100 },
+    { numRuns: isThorough ? 300 : 25 },
   )
 })
 
-it('the random histories contain every kind of answer', async () => {
+it.runIf(isThorough)('the random histories contain every kind of answer', async () => {
   const told = new Set<string>()
   for (const sample of await fc.sample(steps, { numRuns: 300, seed: 1 })) {
     const play = new Play()

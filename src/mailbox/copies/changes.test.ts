@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Doc } from 'yjs'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { replicate } from '../../reducer/index.js'
 import { roomKeysOf } from '../../shared/secret.js'
 import { ComityProvider } from '../../yjs/index.js'
@@ -137,32 +138,35 @@ describe('[X11] a room with changes', () => {
     expect([await holds(password), await holds(second)]).toEqual([false, true])
   })
 
-  it.each(['a key', 'a text'])('drops %s at the first visit after a week, also if people only read', async (what) => {
-    const { visit, holds, network, first, done, traffic } = await largeRoom()
-    const password = photo(20)
-    type Person = Parameters<Parameters<typeof visit>[1]>[0]
-    async function write({ room, set, saved }: Person, value?: Uint8Array): Promise<void> {
-      if (what === 'a key') await (value ? set('password', value) : done(room.store.delete('password')))
-      else {
-        const { doc, loaded } = new ComityProvider(room, 'notes', new Doc())
-        await done(loaded)
-        doc.getMap().set('password', value)
+  it.each(everyNth(['a key', 'a text'], 2))(
+    'drops %s at the first visit after a week, also if people only read',
+    async (what) => {
+      const { visit, holds, network, first, done, traffic } = await largeRoom()
+      const password = photo(20)
+      type Person = Parameters<Parameters<typeof visit>[1]>[0]
+      async function write({ room, set, saved }: Person, value?: Uint8Array): Promise<void> {
+        if (what === 'a key') await (value ? set('password', value) : done(room.store.delete('password')))
+        else {
+          const { doc, loaded } = new ComityProvider(room, 'notes', new Doc())
+          await done(loaded)
+          doc.getMap().set('password', value)
+        }
+        // Another copy can rest on this one.
+        if (value) await set('notes', photo(5_000))
+        await saved()
       }
-      // Another copy can rest on this one.
-      if (value) await set('notes', photo(5_000))
-      await saved()
-    }
-    async function readAfter(days: number, name: string): Promise<number> {
-      for (let day = 0; day < days; day++) await network.advance(86_400_000)
-      return (await traffic(() => visit(name, () => network.advance(10_000)))).up
-    }
-    await visit('ann', (ann) => write(ann, password))
-    await visit('ann', write)
-    expect([await readAfter(6, 'ben'), await holds(password)]).toEqual([0, true])
-    await readAfter(2, 'ben')
-    expect([await holds(password), await holds(first)]).toEqual([false, true])
-    expect([await readAfter(8, 'ben'), await readAfter(0, 'cat')]).toEqual([0, 0])
-  })
+      async function readAfter(days: number, name: string): Promise<number> {
+        for (let day = 0; day < days; day++) await network.advance(86_400_000)
+        return (await traffic(() => visit(name, () => network.advance(10_000)))).up
+      }
+      await visit('ann', (ann) => write(ann, password))
+      await visit('ann', write)
+      expect([await readAfter(6, 'ben'), await holds(password)]).toEqual([0, true])
+      await readAfter(2, 'ben')
+      expect([await holds(password), await holds(first)]).toEqual([false, true])
+      expect([await readAfter(8, 'ben'), await readAfter(0, 'cat')]).toEqual([0, 0])
+    },
+  )
 
   it('a later reader ends a rewrite whose page has closed', async () => {
     const { visit, enter, holds, network, first, done, storage, until } = await largeRoom()
@@ -180,7 +184,7 @@ describe('[X11] a room with changes', () => {
 })
 
 describe('[X11] people in documents of their own', () => {
-  it("share the sender's copies, which have each one's last letters", async () => {
+  it.runIf(isThorough)("share the sender's copies, which have each one's last letters", async () => {
     const { enter, visit, storage, network, done } = await withChanges()
     const names = ['ann', 'ben', 'cat', 'dan']
     const people = []
@@ -206,28 +210,31 @@ describe('[X11] people in documents of their own', () => {
   })
 })
 
-it("[X4] a game's clock alone sends nothing for 20 s, and goes out when its page leaves", async () => {
-  const storage = new TestStorage()
-  const { enter, visit, network, done } = await planTrip(storage)
-  const rules = { initial: 0, reduce: (moves: number, _move: string) => moves + 1 }
-  const ann = await enter('ann', { linger: 0 })
-  const game = replicate(ann.room, 'chess', rules)
-  await done(game.dispatch('e4'))
-  await network.settle()
-  const { put } = storage.calls
-  for (let i = 0; i < 40; i++, await network.advance(500)) game.now()
-  expect(storage.calls.put).toBe(put)
-  // A grant changes no key either, and its token must not be given again.
-  await done(ann.room.locks.request('board', () => {}))
-  await network.advance(3_000)
-  expect(storage.calls.put).toBeGreaterThan(put)
-  for (let i = 0; i < 40; i++, await network.advance(500)) game.now()
-  const time = game.now()
-  await done(ann.room.leave())
-  await ann.crash()
-  await visit('ben', async ({ room }) => {
-    const next = replicate(room, 'chess', rules)
-    await done(next.loaded)
-    expect(next.now()).toBeGreaterThan(time - 5_000)
-  })
-})
+it.runIf(isThorough)(
+  "[X4] a game's clock alone sends nothing for 20 s, and goes out when its page leaves",
+  async () => {
+    const storage = new TestStorage()
+    const { enter, visit, network, done } = await planTrip(storage)
+    const rules = { initial: 0, reduce: (moves: number, _move: string) => moves + 1 }
+    const ann = await enter('ann', { linger: 0 })
+    const game = replicate(ann.room, 'chess', rules)
+    await done(game.dispatch('e4'))
+    await network.settle()
+    const { put } = storage.calls
+    for (let i = 0; i < 40; i++, await network.advance(500)) game.now()
+    expect(storage.calls.put).toBe(put)
+    // A grant changes no key either, and its token must not be given again.
+    await done(ann.room.locks.request('board', () => {}))
+    await network.advance(3_000)
+    expect(storage.calls.put).toBeGreaterThan(put)
+    for (let i = 0; i < 40; i++, await network.advance(500)) game.now()
+    const time = game.now()
+    await done(ann.room.leave())
+    await ann.crash()
+    await visit('ben', async ({ room }) => {
+      const next = replicate(room, 'chess', rules)
+      await done(next.loaded)
+      expect(next.now()).toBeGreaterThan(time - 5_000)
+    })
+  },
+)

@@ -1,6 +1,6 @@
 /** A page returns after a colleague's work, and shows the box's copy while it joins. */
 import { describe, expect, it, vi } from 'vitest'
-import { everyNth } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { peerOf } from '../../client/entry-peer.js'
 import type { PagePeer } from '../../client/page/peer.js'
 import type { Room } from '../../client/room.js'
@@ -109,17 +109,20 @@ const neverBack = {
 }
 
 describe('[R2] a page that returns shows the copy while it joins', () => {
-  it.each(colleagues)('views, local reads and watches agree, if her colleague %s', async (colleague) => {
-    const { open, until, network } = await afterHisWork(colleague)
-    const { room } = await open('ann')
-    const seen = record(room)
-    await until(() => 'added' in (seen.view.at(-1) ?? {}))
-    await network.advance(latency / 2)
-    expect([room.status, seen]).toEqual(['joining', neverBack])
-    await until(() => room.status === 'ready')
-    await network.advance(1_000)
-    expect(seen).toEqual(neverBack)
-  })
+  it.each(everyNth(colleagues, 5, 2))(
+    'views, local reads and watches agree, if her colleague %s',
+    async (colleague) => {
+      const { open, until, network } = await afterHisWork(colleague)
+      const { room } = await open('ann')
+      const seen = record(room)
+      await until(() => 'added' in (seen.view.at(-1) ?? {}))
+      await network.advance(latency / 2)
+      expect([room.status, seen]).toEqual(['joining', neverBack])
+      await until(() => room.status === 'ready')
+      await network.advance(1_000)
+      expect(seen).toEqual(neverBack)
+    },
+  )
 
   it('also a variable and a game, after one request to the box', async () => {
     const { visit, open, until, done, doubles } = await planWitnessedTrip({ latency })
@@ -138,18 +141,21 @@ describe('[R2] a page that returns shows the copy while it joins', () => {
     expect(game.confirmed).toBe('again')
   })
 
-  it.each(everyNth(steps(12, 10), 4))('also if the app writes its own key and a common one after %i ms', async (ms) => {
-    const { open, until, done, network } = await afterHisWork('has left')
-    const { room, store } = await open('ann')
-    const note = room.store.observe('note')
-    note.subscribe(ignore)
-    await network.advance(ms)
-    const written = Promise.all([room.store.set('opened', 1), room.store.update<number>('added', (n = 0) => n + 1)])
-    await until(() => note.current?.value === 'new')
-    expect(room.status).toBe('joining')
-    await done(written)
-    expect([await store(), room.unmerged.current]).toEqual([{ note: 'new', added: 3, opened: 1 }, []])
-  })
+  it.each(everyNth(steps(12, 10), 12))(
+    'also if the app writes its own key and a common one after %i ms',
+    async (ms) => {
+      const { open, until, done, network } = await afterHisWork('has left')
+      const { room, store } = await open('ann')
+      const note = room.store.observe('note')
+      note.subscribe(ignore)
+      await network.advance(ms)
+      const written = Promise.all([room.store.set('opened', 1), room.store.update<number>('added', (n = 0) => n + 1)])
+      await until(() => note.current?.value === 'new')
+      expect(room.status).toBe('joining')
+      await done(written)
+      expect([await store(), room.unmerged.current]).toEqual([{ note: 'new', added: 3, opened: 1 }, []])
+    },
+  )
 
   it('but not if the copy lacks a write of this browser', async () => {
     const { open, enter, until, doubles } = await afterHisWork('has left')
@@ -170,31 +176,34 @@ describe('[R2] a view never steps back', () => {
     colleagues.flatMap((colleague) => (['offline', 'silent'] as const).map((line) => [line, ms, colleague] as const)),
   )
   const atOffer = (['offline', 'silent'] as const).map((line) => [line, 'offer', 'has left'] as const)
-  it.each([...atOffer, ...everyNth(cases, 99)])('her line is %s from %s ms, and her colleague %s', async (...given) => {
-    const [line, ms, colleague] = given
-    const { open, until, done, network, doubles } = await afterHisWork(colleague)
-    const { room, saved, store } = await open('ann')
-    const seen = record(room)
-    const cut = (): void => doubles.setLine('ann', line)
-    if (ms === 'offer') whenOffered(room, cut)
-    else doubles.world.after(ms, 'her line dies', cut)
-    await until(() => room.status === 'ready')
-    await network.advance(3_000)
-    if (ms === 0) return expect(seen).toEqual({ view: [older], reads: [older], watch: [older], fromRead: [] })
-    expect(seen).toEqual(neverBack)
-    const shown = seen.view.at(-1) as object
-    // Her draft has the text that she sees, so a change of that text is no conflict.
-    await done(room.store.update<string>('note', (note) => `${note} and hers`))
-    doubles.setLine('ann', 'up')
-    await network.advance(10_000)
-    await saved()
-    const hers = { ...newer, note: 'new and hers' }
-    expect([await store(), room.unmerged.current, seen.view.slice(seen.view.indexOf(shown))]).toEqual([
-      hers,
-      [],
-      [newer, hers],
-    ])
-  })
+  it.each([...everyNth(atOffer, 2, 1), ...everyNth(cases, 410, 198)])(
+    'her line is %s from %s ms, and her colleague %s',
+    async (...given) => {
+      const [line, ms, colleague] = given
+      const { open, until, done, network, doubles } = await afterHisWork(colleague)
+      const { room, saved, store } = await open('ann')
+      const seen = record(room)
+      const cut = (): void => doubles.setLine('ann', line)
+      if (ms === 'offer') whenOffered(room, cut)
+      else doubles.world.after(ms, 'her line dies', cut)
+      await until(() => room.status === 'ready')
+      await network.advance(3_000)
+      if (ms === 0) return expect(seen).toEqual({ view: [older], reads: [older], watch: [older], fromRead: [] })
+      expect(seen).toEqual(neverBack)
+      const shown = seen.view.at(-1) as object
+      // Her draft has the text that she sees, so a change of that text is no conflict.
+      await done(room.store.update<string>('note', (note) => `${note} and hers`))
+      doubles.setLine('ann', 'up')
+      await network.advance(10_000)
+      await saved()
+      const hers = { ...newer, note: 'new and hers' }
+      expect([await store(), room.unmerged.current, seen.view.slice(seen.view.indexOf(shown))]).toEqual([
+        hers,
+        [],
+        [newer, hers],
+      ])
+    },
+  )
 
   const writes: Record<string, readonly [write: (room: Room) => Promise<unknown>, note: string, listed: unknown[]]> = {
     'a set': [({ store }) => store.set('note', 'hers'), 'new', ['hers']],
@@ -214,7 +223,7 @@ describe('[R2] a view never steps back', () => {
       colleagues.flatMap((colleague) => [50, 200, 500].map((ms) => [kind, line, ms, colleague] as const)),
     ),
   )
-  it.each(everyNth(waits, 29, 1))('%s on his key, her line is %s from %i ms, and he %s', async (...given) => {
+  it.each(everyNth(waits, 174, 1))('%s on his key, her line is %s from %i ms, and he %s', async (...given) => {
     const [kind, line, ms, colleague] = given
     const [write, note, listed] = writes[kind] as (typeof writes)[string]
     const { open, done, network, doubles } = await afterHisWork(colleague)
@@ -233,7 +242,7 @@ describe('[R2] a view never steps back', () => {
     expect([fromCopy(seen.view), await store(), values()]).toEqual([forward, hers, listed])
   })
 
-  it('beside a leader that lacks the copy', async () => {
+  it.runIf(isThorough)('beside a leader that lacks the copy', async () => {
     const { visit, enter, open, until, network, doubles } = await planWitnessedTrip({ latency })
     doubles.mailbox.delay = () => latency / 2
     const [cat, ann] = [await enter('cat'), await enter('ann')]
@@ -277,7 +286,7 @@ describe('[X10] a write on the older text stays a conflict, and one on the copy 
         ),
       ),
     )
-  it.each([...everyNth(at(['offer']), 1), ...everyNth(at(steps(16, 4).map((ms) => ms + 10)), 13)])(
+  it.each([...everyNth(at(['offer']), 2), ...everyNth(at(steps(16, 4).map((ms) => ms + 10)), 128, 117)])(
     '$kind at $ms ms, optimistic: $optimistic, and then her $end',
     async ({ ms, end, kind, optimistic }) => {
       const { open, enter, until, network, doubles } = await afterHisWork('sleeps')
@@ -311,7 +320,8 @@ describe('[X10] a write on the older text stays a conflict, and one on the copy 
     'offer' as const,
     ...everyNth(
       steps(16, 4).map((ms) => ms + 10),
-      5,
+      16,
+      15,
     ),
   ])('an edit at %s ms, in a tab that stays', async (ms) => {
     const { open, until, done, doubles } = await afterHisWork('stays')
@@ -331,7 +341,7 @@ describe('[X10] a write on the older text stays a conflict, and one on the copy 
     expect([await done(saved), (await store())['note']]).toEqual(text.startsWith('old') ? [false, 'new'] : [true, text])
   })
 
-  it.each(everyNth(steps(8, 30), 4))(
+  it.each(everyNth(steps(8, 30), 8))(
     'a first visit writes after %i ms and closes, which lists no default',
     async (ms) => {
       const { open, enter, network } = await afterHisWork('sleeps')

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { resumeTrip } from '../../../test/released/stored-histories.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import type { Waiting } from '../../client/waiting.js'
 import { doublesOf } from '../../testing/doubles.js'
 import type { MemoryPage } from '../../testing/page.js'
@@ -80,7 +81,7 @@ describe('[X7] saved work never loses to unsent work', () => {
     expect([await ticket(trip, ann), await ann.store(), resets]).toEqual([4, { city: 'Porto', note: 10 }, 0])
   })
 
-  it('two that have slept together go on from the work of a third', async () => {
+  it.runIf(isThorough)('two that have slept together go on from the work of a third', async () => {
     const trip = await planTrip()
     const { enter, visit, network } = trip
     const [ann, ben] = [await enter('ann'), await enter('ben')]
@@ -93,7 +94,7 @@ describe('[X7] saved work never loses to unsent work', () => {
     expect([await ticket(trip, ann), await ticket(trip, ben)]).toEqual([4, 5])
   })
 
-  it.each(['onePhase', 'twoPhases'] as const)(
+  it.each(everyNth(['onePhase', 'twoPhases'] as const, 2, 1))(
     'a saved phase stays after she has passed %s offline',
     async (history) => {
       const trip = await resumeOffline(history)
@@ -122,7 +123,7 @@ describe('[X7] saved work never loses to unsent work', () => {
     expect([...(view.current.last?.values?.keys() ?? [])]).toEqual(['ben'])
   })
 
-  it.each([false, true])(
+  it.each(everyNth([false, true], 2, 1))(
     'a call that she makes as she wakes does not overtake the carry of a saved seat, frozen: %s',
     async (frozen) => {
       const trip = await resumeOffline('noteAndTicket')
@@ -145,20 +146,23 @@ describe('[X7] saved work never loses to unsent work', () => {
     },
   )
 
-  it.each(['alone', 'in a second tab'])('tokens stay above a saved one when she carries its copy %s', async (how) => {
-    const trip = await resumeOffline('ticket')
-    const { enter, visit, network, done } = trip
-    const write = ({ room }: Person) =>
-      done(room.locks.request('till', (lock) => room.store.set('till', 1, { fence: lock }).then(() => lock.token)))
-    const first = await enter('ann')
-    const ann = how === 'alone' ? first : await enter('ann')
-    const his = await visit('ben', write)
-    network.goOnline('ann')
-    await network.advance(3_000)
-    await ann.saved()
-    expect(await write(ann)).toBeGreaterThan(his)
-    expect(await ticket(trip, ann)).toBe(2)
-  })
+  it.each(everyNth(['alone', 'in a second tab'], 2, 1))(
+    'tokens stay above a saved one when she carries its copy %s',
+    async (how) => {
+      const trip = await resumeOffline('ticket')
+      const { enter, visit, network, done } = trip
+      const write = ({ room }: Person) =>
+        done(room.locks.request('till', (lock) => room.store.set('till', 1, { fence: lock }).then(() => lock.token)))
+      const first = await enter('ann')
+      const ann = how === 'alone' ? first : await enter('ann')
+      const his = await visit('ben', write)
+      network.goOnline('ann')
+      await network.advance(3_000)
+      await ann.saved()
+      expect(await write(ann)).toBeGreaterThan(his)
+      expect(await ticket(trip, ann)).toBe(2)
+    },
+  )
 
   it('one saved key is carried into the bookings of a group whose server was down', async () => {
     const storage = new TestStorage()
@@ -213,12 +217,18 @@ describe('[X3] a room that was founded twice', () => {
     return { ...trip, pages: new Set([first, ann]), ben }
   }
 
-  it.each([
-    ['alone', 1],
-    ['beside him', 1],
-    ['alone', 2],
-    ['beside him', 2],
-  ])('goes on from the saved founding when the older one returns %s, after a draft in %i tabs', async (how, tabs) => {
+  it.each(
+    everyNth(
+      [
+        ['alone', 1],
+        ['beside him', 1],
+        ['alone', 2],
+        ['beside him', 2],
+      ] as const,
+      4,
+      3,
+    ),
+  )('goes on from the saved founding when the older one returns %s, after a draft in %i tabs', async (how, tabs) => {
     const { network, enter, pages, ben } = await foundTwice(tabs)
     for (const one of pages) await one.crash()
     if (how === 'alone') await ben.crash()
@@ -229,11 +239,17 @@ describe('[X3] a room that was founded twice', () => {
     expect(ann.room.unmerged.current).toMatchObject([{ key: 'city', value: 'Faro' }])
   })
 
-  it.each([
-    ['her only tab', 1, 0],
-    ['the first of two tabs', 2, 0],
-    ['the second of two tabs', 2, 1],
-  ])('goes on from the saved founding when %s stays open, and reconnects', async (_which, tabs, stays) => {
+  it.each(
+    everyNth(
+      [
+        ['her only tab', 1, 0],
+        ['the first of two tabs', 2, 0],
+        ['the second of two tabs', 2, 1],
+      ] as const,
+      3,
+      2,
+    ),
+  )('goes on from the saved founding when %s stays open, and reconnects', async (_which, tabs, stays) => {
     const { network, pages, ben } = await foundTwice(tabs)
     const open = [...pages].filter((_one, i) => i === stays)
     for (const one of pages) if (!open.includes(one)) await one.crash()

@@ -101,6 +101,7 @@ describe('[X2, X3] people who come in turn', () => {
         ['the last visitor and a browser that is behind', 'ann', 'ben'],
         ['two tabs', 'ann', 'ann'],
       ] as const,
+      5,
       2,
     ),
   )('%s arrive at once, and one gets the seat', async (_, ...names) => {

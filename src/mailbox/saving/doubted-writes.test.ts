@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { everyNth } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { planTable } from '../test-table.js'
 import { DoubtedWrites } from './doubted-writes.js'
 
@@ -47,7 +47,7 @@ describe('[X10] her line falls silent, she types, and she locks her phone', () =
   const cases = [1_000, 0, 20, 100, 240, 260, 400, 510, 760, 1_500, 2_000, 3_000, 5_000].flatMap((ms) =>
     leaders.flatMap((leader) => (['update', 'set'] as const).map((call) => [call, ms, leader] as const)),
   )
-  it.each(everyNth(cases, 21))(
+  it.each(everyNth(cases, 52))(
     'the text of each %s is in its key, and stays on screen (%i ms, %s leads)',
     async (...given) => {
       const { ann, ben, results, shown, done } = await sleepOn(...given, 'other')
@@ -58,13 +58,13 @@ describe('[X10] her line falls silent, she types, and she locks her phone', () =
     },
   )
 
-  it.each(everyNth(cases, 15))('also without a view of that key (%s, %i ms, %s leads)', async (...given) => {
+  it.each(everyNth(cases, 52, 15))('also without a view of that key (%s, %i ms, %s leads)', async (...given) => {
     const { ann, ben } = await sleepOn(...given, 'other', false)
     await ann.saved()
     expect([await ben.store(), listed(ann)]).toEqual([{ note: 'old abc', other: 'his ' }, []])
   })
 
-  it.each(everyNth(cases, 21))(
+  it.each(everyNth(cases, 52))(
     'each letter of a %s is kept once if Ben has changed it (%i ms, %s leads)',
     async (...given) => {
       const { ann, ben } = await sleepOn(...given, 'note', false)
@@ -76,7 +76,7 @@ describe('[X10] her line falls silent, she types, and she locks her phone', () =
     },
   )
 
-  it.each(['set', 'update'] as const)(
+  it.each(everyNth(['set', 'update'] as const, 2, 1))(
     'each %s resolves, so the app tells of no failure, and a read then finds the text',
     async (call) => {
       const { ann, results, done } = await sleepOn(call, 1_000, 'ben', 'other')
@@ -86,17 +86,20 @@ describe('[X10] her line falls silent, she types, and she locks her phone', () =
     },
   )
 
-  it.each(['other', 'note'])('the revision of each set stands only for its value, if Ben has set %s', async (his) => {
-    const { ann, results, done } = await sleepOn('set', 1_000, 'ben', his)
-    const revisions = (await done(results)).map((one) => (one.status === 'fulfilled' ? one.value : one.reason))
-    const found = await done(ann.room.store.get('note'))
-    expect(revisions.map((revision) => revision === found?.revision)).toEqual([false, false, his === 'other'])
-  })
+  it.each(everyNth(['other', 'note'], 2))(
+    'the revision of each set stands only for its value, if Ben has set %s',
+    async (his) => {
+      const { ann, results, done } = await sleepOn('set', 1_000, 'ben', his)
+      const revisions = (await done(results)).map((one) => (one.status === 'fulfilled' ? one.value : one.reason))
+      const found = await done(ann.room.store.get('note'))
+      expect(revisions.map((revision) => revision === found?.revision)).toEqual([false, false, his === 'other'])
+    },
+  )
 
   const instants = Array.from({ length: 40 }, (_, i) => i * 20).flatMap((ms) =>
     (['set', 'update'] as const).map((call) => [ms, call] as const),
   )
-  it.each(everyNth(instants, 39))('she types on %i ms after she has woken (%s)', async (ms, call) => {
+  it.each(everyNth(instants, 80, 39))('she types on %i ms after she has woken (%s)', async (ms, call) => {
     const { ann, ben, network, done } = await sleepOn(call, 1_000, 'ben', 'other')
     await network.advance(ms)
     const { store } = ann.room
@@ -105,7 +108,7 @@ describe('[X10] her line falls silent, she types, and she locks her phone', () =
     expect([(await ben.store())['note'], listed(ann)]).toEqual(['old abcd', []])
   })
 
-  it.each(everyNth(instants, 39, 13))('her tab is killed %i ms after she has woken (%s)', async (ms, call) => {
+  it.each(everyNth(instants, 80, 13))('her tab is killed %i ms after she has woken (%s)', async (ms, call) => {
     const { ann, ben, network, sit } = await sleepOn(call, 1_000, 'ben', 'other')
     await network.advance(ms)
     await ann.crash()
@@ -114,7 +117,7 @@ describe('[X10] her line falls silent, she types, and she locks her phone', () =
     expect([(await ben.store())['note'], listed(again)]).toEqual(['old abc', []])
   })
 
-  it.each(everyNth(instants, 39, 26))(
+  it.each(everyNth(instants, 80, 26))(
     'it is listed once if her tab is killed %i ms after she has woken (%s)',
     async (ms, call) => {
       const { ann, ben, network, sit } = await sleepOn(call, 1_000, 'ben', 'note')
@@ -129,16 +132,19 @@ describe('[X10] her line falls silent, she types, and she locks her phone', () =
     },
   )
 
-  it.each(everyNth(instants, 39, 13))('she loses her line again %i ms after she has woken (%s)', async (ms, call) => {
-    const { ann, ben, network, doubles, until } = await sleepOn(call, 1_000, 'ben', 'other')
-    await network.advance(ms)
-    doubles.setLine('ann', 'offline')
-    await until(() => ann.saving.current.state === 'local' || ann.saving.current.state === 'saved')
-    expect((await ann.store())['note']).toBe('old abc')
-    doubles.setLine('ann', 'up')
-    await ann.saved()
-    expect([(await ben.store())['note'], listed(ann)]).toEqual(['old abc', []])
-  })
+  it.runIf(isThorough).each(everyNth(instants, 39, 13))(
+    'she loses her line again %i ms after she has woken (%s)',
+    async (ms, call) => {
+      const { ann, ben, network, doubles, until } = await sleepOn(call, 1_000, 'ben', 'other')
+      await network.advance(ms)
+      doubles.setLine('ann', 'offline')
+      await until(() => ann.saving.current.state === 'local' || ann.saving.current.state === 'saved')
+      expect((await ann.store())['note']).toBe('old abc')
+      doubles.setLine('ann', 'up')
+      await ann.saved()
+      expect([(await ben.store())['note'], listed(ann)]).toEqual(['old abc', []])
+    },
+  )
 })
 
 describe('[X10] she sets a key just before her history ends', () => {
@@ -187,7 +193,7 @@ describe('[X10] her write reaches the room, and its answer does not', () => {
   const cases = [5, 0, 2, 8, 12, 18, 25, 35].flatMap((ms) =>
     (['closes', 'sleeps'] as const).flatMap((end) => ['item', 'note'].map((key) => [key, ms, end] as const)),
   )
-  it.each(everyNth(cases, 7).concat([['note', 5, 'closes']]))(
+  it.each(everyNth(cases, 32, 14).concat([['note', 5, 'closes']]))(
     'a %s that Ben has taken back stays so (after %i ms; her tab %s)',
     async (key, ms, end) => {
       const { ann, ben, doubles, network, done, sit } = await pair('ben', 'cat')
@@ -215,7 +221,7 @@ describe('[X10] her write reaches the room, and its answer does not', () => {
     },
   )
 
-  it('an item stays deleted when the room has forgotten that deletion', async () => {
+  it.runIf(isThorough)('an item stays deleted when the room has forgotten that deletion', async () => {
     const { ann, ben, doubles, network, done, sit } = await pair('ben', 'cat')
     const { store } = ben.room
     const answered = vi.fn()
@@ -240,7 +246,7 @@ describe('[X10] her write reaches the room, and its answer does not', () => {
 
 describe('[S2][X10] she types while she holds a lock, and sleeps beyond its lease', () => {
   const cases = [1_000, 100, 400, 3_000].flatMap((ms) => [false, true].map((typesOn) => [ms, typesOn] as const))
-  it.each(everyNth(cases, 3))(
+  it.each(everyNth(cases, 8))(
     'her text is listed, and not written (after %i ms; she types on: %s)',
     async (ms, typesOn) => {
       const { ann, ben, doubles, network, done, until } = await pair('ben', 'cat')

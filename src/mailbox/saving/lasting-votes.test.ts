@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { inTurns, isThorough } from '../../../test/thorough.js'
+import { everyNth, inTurns, isThorough } from '../../../test/thorough.js'
 import { BarrierBrokenError, OutcomeUnknownError, RoomLeftError } from '../../client/errors.js'
 import { mailbox } from '../index.js'
 import { planTable, textOf } from '../test-table.js'
@@ -20,7 +20,7 @@ async function pair(leader = 'ann', options = {}) {
 }
 
 describe('[S19] a lasting vote', () => {
-  it.each(['ann', 'ben'])('counts while her phone is locked for 40 s (%s leads)', async (leader) => {
+  it.each(everyNth(['ann', 'ben'], 2))('counts while her phone is locked for 40 s (%s leads)', async (leader) => {
     const { ann, ben, doubles, network, done } = await pair(leader)
     const hers = ann.move('rock')
     expect(ann.saving.current.state).toBe('saving')
@@ -36,27 +36,30 @@ describe('[S19] a lasting vote', () => {
     expect([ann.seen.results, ben.seen.results, ann.moved()]).toEqual([[his], [his], []])
   })
 
-  it.each(cases)('gives both one result if they lock their phones in turn (%s leads, after %i ms)', async (who, ms) => {
-    const { ann, ben, doubles, network, done } = await pair(who)
-    const hers = ann.move('rock')
-    await network.advance(ms)
-    doubles.setAsleep('ann', true)
-    await network.advance(15_000)
-    const his = ben.move('paper')
-    await network.advance(ms)
-    doubles.setAsleep('ben', true)
-    await network.advance(15_000)
-    doubles.setAsleep('ann', false)
-    await network.advance(15_000)
-    doubles.setAsleep('ben', false)
-    const results = await done(Promise.all([hers, his]))
-    expect(results).toEqual([first, results[0]])
-    await network.advance(10_000)
-    for (const { view, moved } of [ann, ben])
-      expect([view.current.last && textOf(view.current.last), moved()]).toEqual([results[0], []])
-  })
+  it.runIf(isThorough).each(cases)(
+    'gives both one result if they lock their phones in turn (%s leads, after %i ms)',
+    async (who, ms) => {
+      const { ann, ben, doubles, network, done } = await pair(who)
+      const hers = ann.move('rock')
+      await network.advance(ms)
+      doubles.setAsleep('ann', true)
+      await network.advance(15_000)
+      const his = ben.move('paper')
+      await network.advance(ms)
+      doubles.setAsleep('ben', true)
+      await network.advance(15_000)
+      doubles.setAsleep('ann', false)
+      await network.advance(15_000)
+      doubles.setAsleep('ben', false)
+      const results = await done(Promise.all([hers, his]))
+      expect(results).toEqual([first, results[0]])
+      await network.advance(10_000)
+      for (const { view, moved } of [ann, ben])
+        expect([view.current.last && textOf(view.current.last), moved()]).toEqual([results[0], []])
+    },
+  )
 
-  it('lets three people play with one online at a time, and each sees each result once', async () => {
+  it.runIf(isThorough)('lets three people play with one online at a time, and each sees each result once', async () => {
     const { sit, network } = await planTable({ ...lasting, parties: 3 })
     const seen = new Map<string, Set<string>>()
     const visits = ['ann', 'ben', 'cat', 'cat', 'ann', 'ben', 'ann', 'cat', 'ben', 'ann', 'cat']
@@ -79,23 +82,26 @@ describe('[S19] a lasting vote', () => {
     expect([...seen.values()].map((one) => [...one])).toEqual([results, results, results])
   })
 
-  it.each(['offline', 'silent'] as const)('is pending in a tunnel (%s), and counts afterwards', async (line) => {
-    const { ann, ben, doubles, network, done } = await pair()
-    doubles.setLine('ann', line)
-    await network.advance(5_000)
-    const [hers, his] = [ann.move('rock'), ben.move('paper')]
-    await done(ann.room.store.set('note', 1))
-    await network.advance(20_000)
-    expect([ann.saving.current.state, ann.room.unsaved.current, ann.moved(), ben.moved()]).toEqual([
-      'saving',
-      1,
-      [],
-      ['ben'],
-    ])
-    doubles.setLine('ann', 'up')
-    expect(await done(Promise.all([hers, his]))).toEqual([first, await hers])
-    await ann.saved()
-  })
+  it.each(everyNth(['offline', 'silent'] as const, 2, 1))(
+    'is pending in a tunnel (%s), and counts afterwards',
+    async (line) => {
+      const { ann, ben, doubles, network, done } = await pair()
+      doubles.setLine('ann', line)
+      await network.advance(5_000)
+      const [hers, his] = [ann.move('rock'), ben.move('paper')]
+      await done(ann.room.store.set('note', 1))
+      await network.advance(20_000)
+      expect([ann.saving.current.state, ann.room.unsaved.current, ann.moved(), ben.moved()]).toEqual([
+        'saving',
+        1,
+        [],
+        ['ben'],
+      ])
+      doubles.setLine('ann', 'up')
+      expect(await done(Promise.all([hers, his]))).toEqual([first, await hers])
+      await ann.saved()
+    },
+  )
 
   it('shows after a reload and on her second device, and her first value stands', async () => {
     const { ann, ben, sit, network, done } = await pair()
@@ -110,10 +116,15 @@ describe('[S19] a lasting vote', () => {
     expect(await done(Promise.all([ben.move('paper'), ...hers]))).toEqual([first, first, first])
   })
 
-  it.each([
-    ['counts for the round that the view then shows, also after its tab', false],
-    ['counts for no later round', true],
-  ])('that is called offline before the view has loaded %s', async (_title, goesOn) => {
+  it.each(
+    everyNth(
+      [
+        ['counts for the round that the view then shows, also after its tab', false],
+        ['counts for no later round', true],
+      ] as const,
+      2,
+    ),
+  )('that is called offline before the view has loaded %s', async (_title, goesOn) => {
     const { ann, ben, sit, open, options, doubles, network, done } = await pair('ben')
     ann.page.close()
     doubles.setLine('ann', 'offline')
@@ -179,10 +190,16 @@ describe('[S19] a merge carries lasting votes', () => {
     return { ...table, part, heal }
   }
 
-  it.each([
-    ['ann', 'ben'],
-    ['ben', 'ann'],
-  ])('of closed tabs, if %s comes back before %s', async (...names) => {
+  it.each(
+    everyNth(
+      [
+        ['ann', 'ben'],
+        ['ben', 'ann'],
+      ],
+      2,
+      1,
+    ),
+  )('of closed tabs, if %s comes back before %s', async (...names) => {
     const { ann, ben, part, heal, sit, network } = await apart({ parties: 3 })
     await part()
     void [ann.move('rock'), ben.move('paper')]
@@ -218,10 +235,16 @@ describe('[S19] a merge carries lasting votes', () => {
     expect([cat.moved(), storage.copies.size]).toEqual([['ann', 'ben'], 1])
   })
 
-  it.each([
-    ['ann', 'ben'],
-    ['ben', 'ann'],
-  ])('and a withdrawal, if %s saves before %s', async (...names) => {
+  it.each(
+    everyNth(
+      [
+        ['ann', 'ben'],
+        ['ben', 'ann'],
+      ],
+      2,
+      1,
+    ),
+  )('and a withdrawal, if %s saves before %s', async (...names) => {
     const { ann, ben, part, heal, sit, network, done } = await apart()
     const undo = new AbortController()
     void ann.move('scissors', undo.signal)
@@ -261,25 +284,28 @@ describe('[S19] a merge carries lasting votes', () => {
     expect([ben.seen.results.at(-1), ben.moved()]).toEqual([results[2]?.[0], ['ann']])
   })
 
-  it('also into the next round, if both histories have passed a round with the same votes', async () => {
-    const { ann, ben, part, heal, sit, network, until } = await apart({ parties: 2, timeout: 60_000 })
-    const cat = await sit('ann', 'cat')
-    void cat.barrier.join({ lease: 120_000 }).catch(() => {})
-    await network.settle()
-    const calls = [ann.move('rock'), ben.move('paper')]
-    await network.settle()
-    await part()
-    await until(() => [ann, ben].every(({ view }) => view.current.phase === 2), 90_000)
-    const [hers, his] = await Promise.all(calls)
-    expect([hers, his]).toEqual([first, hers])
-    void [ann.move('well'), ben.move('well')]
-    await network.advance(1_000)
-    heal()
-    await until(() => ann.seen.merges + ben.seen.merges > 0, 60_000)
-    await until(() => [ann, ben].every(({ view, moved }) => view.current.phase === 3 || moved().length === 2))
-  })
+  it.runIf(isThorough)(
+    'also into the next round, if both histories have passed a round with the same votes',
+    async () => {
+      const { ann, ben, part, heal, sit, network, until } = await apart({ parties: 2, timeout: 60_000 })
+      const cat = await sit('ann', 'cat')
+      void cat.barrier.join({ lease: 120_000 }).catch(() => {})
+      await network.settle()
+      const calls = [ann.move('rock'), ben.move('paper')]
+      await network.settle()
+      await part()
+      await until(() => [ann, ben].every(({ view }) => view.current.phase === 2), 90_000)
+      const [hers, his] = await Promise.all(calls)
+      expect([hers, his]).toEqual([first, hers])
+      void [ann.move('well'), ben.move('well')]
+      await network.advance(1_000)
+      heal()
+      await until(() => ann.seen.merges + ben.seen.merges > 0, 60_000)
+      await until(() => [ann, ben].every(({ view, moved }) => view.current.phase === 3 || moved().length === 2))
+    },
+  )
 
-  it('but none into a round that has gone on without it', async () => {
+  it.runIf(isThorough)('but none into a round that has gone on without it', async () => {
     const { gather, doubles, network, done } = await planTable(lasting)
     const [ann, ben, cat] = await gather('ann', 'ben', 'cat')
     doubles.setLine('ann', 'silent')
@@ -296,7 +322,7 @@ describe('[S19] a merge carries lasting votes', () => {
 })
 
 describe('[S19] a player who never returns', () => {
-  it('is left behind by a time-out, which counts the vote of a sleeper', async () => {
+  it.runIf(isThorough)('is left behind by a time-out, which counts the vote of a sleeper', async () => {
     const { gather, doubles, network, done } = await planTable({ ...lasting, timeout: 30_000 })
     const [ann, ben, cat] = await gather('ann', 'ben', 'cat')
     await done(cat.barrier.join())

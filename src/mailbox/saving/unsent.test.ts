@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { Doc, UndoManager } from 'yjs'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { forget, UnsentWorkError } from '../../index.js'
 import { doublesOf } from '../../testing/doubles.js'
 import type { MemoryPage } from '../../testing/page.js'
@@ -54,25 +55,28 @@ function noise(bytes: number): Uint8Array {
 }
 
 describe('[X8] deleted content stays out of the box', () => {
-  it.each(['online', 'offline', 'with an UndoManager'])('she deletes a password and 1 MB %s', async (how) => {
-    const { visit, enter, openNotes, reach, setOnline, exported, read, boxBytes } = await plan()
-    const ann = await enter('ann')
-    const { doc } = await openNotes(ann)
-    if (how === 'with an UndoManager') new UndoManager([doc.getText(), doc.getMap('images')])
-    doc.getText().insert(0, `Boots ${password}`)
-    await reach(ann, 'saved')
-    setOnline(how !== 'offline')
-    doc.getMap('images').set('beach', noise(1_000_000))
-    doc.getMap('images').delete('beach')
-    doc.getText().delete(5, 1 + password.length)
-    await reach(ann, how === 'offline' ? 'local' : 'saved')
-    await ann.crash()
-    setOnline(true)
-    await visit('ann', ({ set }) => set('city', 'Porto'))
-    expect(boxBytes()).toBeLessThan(5_000)
-    expect((await exported('ben')).includes(password)).toBe(false)
-    expect(await read('cat')).toBe('Boots')
-  })
+  it.each([...(isThorough ? ['online'] : []), 'offline', 'with an UndoManager'])(
+    'she deletes a password and 1 MB %s',
+    async (how) => {
+      const { visit, enter, openNotes, reach, setOnline, exported, read, boxBytes } = await plan()
+      const ann = await enter('ann')
+      const { doc } = await openNotes(ann)
+      if (how === 'with an UndoManager') new UndoManager([doc.getText(), doc.getMap('images')])
+      doc.getText().insert(0, `Boots ${password}`)
+      await reach(ann, 'saved')
+      setOnline(how !== 'offline')
+      doc.getMap('images').set('beach', noise(1_000_000))
+      doc.getMap('images').delete('beach')
+      doc.getText().delete(5, 1 + password.length)
+      await reach(ann, how === 'offline' ? 'local' : 'saved')
+      await ann.crash()
+      setOnline(true)
+      await visit('ann', ({ set }) => set('city', 'Porto'))
+      expect(boxBytes()).toBeLessThan(5_000)
+      expect((await exported('ben')).includes(password)).toBe(false)
+      expect(await read('cat')).toBe('Boots')
+    },
+  )
 
   it('an open page without the document does not bring it back from an earlier copy', async () => {
     const { visit, enter, openNotes, reach, network, exported } = await plan()
@@ -102,30 +106,33 @@ describe('[X8] deleted content stays out of the box', () => {
 })
 
 describe('[X8] the work of earlier visits', () => {
-  it.each(['alone', 'beside a page that sends'])('has gone out when she returns %s, and sees saved', async (how) => {
-    const { visit, enter, openNotes, reach, setOnline, read, storage, until } = await plan()
-    await visit('ann', ({ set }) => set('city', 'Porto'))
-    setOnline(false)
-    const offline = await enter('ann')
-    await offline.set('day', 'Monday')
-    ;(await openNotes(offline)).doc.getText().insert(0, 'Boots')
-    await reach(offline, 'local')
-    await offline.crash()
-    setOnline(true)
-    const ben = how === 'alone' ? null : await enter('ben')
-    const ann = await enter('ann')
-    let atSaved: typeof storage.copies | undefined
-    observeSaving(ann.room).subscribe(({ state }) => {
-      if (state === 'saved') atSaved ??= new Map(storage.copies)
-    })
-    await until(() => atSaved)
-    for (const one of [ann, ben]) await one?.crash()
-    storage.copies = atSaved ?? new Map()
-    expect([await visit('cat', ({ store }) => store()), await read('dan')]).toEqual([
-      { city: 'Porto', day: 'Monday' },
-      'Boots',
-    ])
-  })
+  it.each(everyNth(['alone', 'beside a page that sends'], 2, 1))(
+    'has gone out when she returns %s, and sees saved',
+    async (how) => {
+      const { visit, enter, openNotes, reach, setOnline, read, storage, until } = await plan()
+      await visit('ann', ({ set }) => set('city', 'Porto'))
+      setOnline(false)
+      const offline = await enter('ann')
+      await offline.set('day', 'Monday')
+      ;(await openNotes(offline)).doc.getText().insert(0, 'Boots')
+      await reach(offline, 'local')
+      await offline.crash()
+      setOnline(true)
+      const ben = how === 'alone' ? null : await enter('ben')
+      const ann = await enter('ann')
+      let atSaved: typeof storage.copies | undefined
+      observeSaving(ann.room).subscribe(({ state }) => {
+        if (state === 'saved') atSaved ??= new Map(storage.copies)
+      })
+      await until(() => atSaved)
+      for (const one of [ann, ben]) await one?.crash()
+      storage.copies = atSaved ?? new Map()
+      expect([await visit('cat', ({ store }) => store()), await read('dan')]).toEqual([
+        { city: 'Porto', day: 'Monday' },
+        'Boots',
+      ])
+    },
+  )
 
   it('a tab sends the work of another that has died, and is not saved before', async () => {
     const { enter, openNotes, reach, storage, read, isUnsent, network } = await plan()

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { everyNth } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { editKey } from '../../client/store/edit.js'
 import { planTable } from '../test-table.js'
 
@@ -47,7 +47,7 @@ describe("[X10] a holder's waiting writes outlast its tab", () => {
       lines.flatMap((line, i) => ['ben', 'ann'].map((leader, j) => [hold, line, ms, ends[i ^ j], leader] as const)),
     ),
   )
-  it.each(everyNth(cases, 23))('she has %s, is %s for %i ms, and ends by a %s (%s leads)', async (...given) => {
+  it.each(everyNth(cases, 108))('she has %s, is %s for %i ms, and ends by a %s (%s leads)', async (...given) => {
     const [hold, line, ms, end, leader] = given
     const { ann, ben, reopen, doubles, network, done } = await pair(leader)
     await done<unknown>(holds[hold](ann))
@@ -213,7 +213,7 @@ describe('[S19] a lasting move in a tunnel outlasts its tab', () => {
   const cases = [1_000, 0, 5, 10, 15, 20, 30, -1_000, -5_000, -20_000].flatMap((ms) =>
     lines.flatMap((line) => ['ben', 'ann'].map((leader) => [line, ms, leader] as const)),
   )
-  it.each(everyNth(cases, 13))('she is %s from %i ms after her move on (%s leads)', async (line, ms, leader) => {
+  it.each(everyNth(cases, 40, 26))('she is %s from %i ms after her move on (%s leads)', async (line, ms, leader) => {
     const { ann, ben, reopen, doubles, network, done } = await pair(leader)
     if (ms < 0) doubles.setLine('ann', line)
     await network.advance(Math.max(0, -ms))
@@ -230,7 +230,7 @@ describe('[S19] a lasting move in a tunnel outlasts its tab', () => {
     expect(ben.moved()).toEqual([])
   })
 
-  it('is local in a visit without a network, and passes no phase there', async () => {
+  it.runIf(isThorough)('is local in a visit without a network, and passes no phase there', async () => {
     const { ann, ben, reopen, network, done } = await pair()
     const his = ben.move('paper')
     await network.settle()
@@ -258,7 +258,7 @@ describe('[S19] a lasting move in a tunnel outlasts its tab', () => {
     expect([again.saving.current.state, again.view.current.phase, again.moved()]).toEqual(['saved', 2, []])
   })
 
-  it('counts without a view of the barrier', async () => {
+  it.runIf(isThorough)('counts without a view of the barrier', async () => {
     const { ann, ben, options, reopen, network, done } = await pair()
     network.goOffline('ann')
     await network.advance(5_000)
@@ -269,7 +269,7 @@ describe('[S19] a lasting move in a tunnel outlasts its tab', () => {
     expect(Object.fromEntries(values)).toEqual({ ann: 'rock', ben: 'paper' })
   })
 
-  it.each(['before', 'in'])('and so does the withdrawal of a move from %s the tunnel', async (when) => {
+  it.each(everyNth(['before', 'in'], 2, 1))('and so does the withdrawal of a move from %s the tunnel', async (when) => {
     const { ann, ben, reopen, network } = await pair()
     const undo = new AbortController()
     if (when === 'in') network.goOffline('ann')
@@ -283,7 +283,7 @@ describe('[S19] a lasting move in a tunnel outlasts its tab', () => {
     expect(ben.moved()).toEqual([])
   })
 
-  it('is sent by her next tab while its own is frozen', async () => {
+  it.runIf(isThorough)('is sent by her next tab while its own is frozen', async () => {
     const { ann, ben, sit, doubles, network, until } = await pair()
     network.goOffline('ann')
     void ann.move('rock')

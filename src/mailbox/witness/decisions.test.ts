@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { everyNth } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { editKey } from '../../client/store/edit.js'
 import type { Room, Waiting } from '../../index.js'
 import { replicate } from '../../reducer/index.js'
@@ -62,7 +62,7 @@ describe('[X13] a lone page answers when the box has its decision', () => {
   const cases = instants.flatMap((ms) =>
     kinds.flatMap((kind) => (['offline', 'silent', 'killed'] as const).map((fault) => [kind, fault, ms] as const)),
   )
-  it.each(everyNth(cases, 26))('a %s is won once if she is %s after %i ms', async (kind, fault, ms) => {
+  it.each(everyNth(cases, 210))('a %s is won once if she is %s after %i ms', async (kind, fault, ms) => {
     const { ann, doubles, network, visit, done, until } = await alone()
     const hers = follow(wins[kind](ann.room))
     await network.advance(ms)
@@ -96,7 +96,7 @@ describe('[X13] a lone page answers when the box has its decision', () => {
   const forks = (['leader', 'follower', 'second tab'] as const).flatMap((role) =>
     kinds.map((kind) => [kind, role] as const),
   )
-  it.each(everyNth(forks, 2))(
+  it.each(everyNth(forks, 15, 10))(
     'the next visitor does not repeat a %s that has waited for the fork of a %s',
     async (kind, role) => {
       const { enter, network, visit, done, until } = await planTrip()
@@ -120,7 +120,7 @@ describe('[X13] a lone page answers when the box has its decision', () => {
     },
   )
 
-  it('a second tab gets its number when the first has sent the copy', async () => {
+  it.runIf(isThorough)('a second tab gets its number when the first has sent the copy', async () => {
     const { enter, network, visit, done } = await alone()
     const { room } = await enter('ann')
     await network.advance(5_000)
@@ -136,7 +136,7 @@ describe('[X13] a lone page answers when the box has its decision', () => {
     expect([Math.floor((await time()) / 100), box.calls.splice(0)]).toEqual([1, ['put']])
   })
 
-  it.each([
+  it.runIf(isThorough).each([
     ['numbers', (room: Room) => wins.number(room)],
     ['seats', (room: Room, i: number) => room.store.compareAndSet(`seat/${i}`, { revision: 0 }, 'ann')],
     ['bookings', (room: Room, i: number) => room.calendar('court/').book({ start: i, end: i + 1 })],
@@ -151,7 +151,7 @@ describe('[X13] a lone page answers when the box has its decision', () => {
     expect(box.calls.filter((call) => call === 'put').length).toBeOneOf([1, 2])
   })
 
-  it('uploads under 3 KB for each of 100 decisions in a room of 30 KB', async () => {
+  it.runIf(isThorough)('uploads under 3 KB for each of 100 decisions in a room of 30 KB', async () => {
     const { ann, box, done, network } = await alone()
     for (let i = 0; i < 28; i++) await ann.set(`photo/${i}`, crypto.getRandomValues(new Uint8Array(1_000)))
     await ann.saved()
@@ -211,7 +211,7 @@ describe('[X13] no decision on a room that may be old', () => {
   /** The ms between the start of her visit and the failure of the box. */
   const instants = [0, 20, 40, 60, 80, 100, 150, 200, 300, 500]
   const cases = instants.flatMap((ms) => kinds.map((kind) => [kind, ms] as const))
-  it.each(everyNth(cases, 12))('a saved %s is not won again if the box fails after %i ms', async (kind, ms) => {
+  it.each(everyNth(cases, 50, 12))('a saved %s is not won again if the box fails after %i ms', async (kind, ms) => {
     const { visit, open, doubles, network, done } = await planTrip()
     await visit('ann', ({ set }) => set('title', 'Porto'))
     const his = await visit('ben', ({ room }) => done(wins[kind](room)))
@@ -292,7 +292,7 @@ describe("[X10] a visit's own fork is not the app's `recover()`", () => {
   /** Around the second in which her visit probes for him. */
   const instants = Array.from({ length: 10 }, (_, i) => 2_800 + 200 * i)
   const cases = [300, 600].flatMap((his) => instants.map((ms) => [his, ms] as const))
-  it.each(everyNth(cases, 3))(
+  it.each(everyNth(cases, 12, 3))(
     'he falls silent after %i ms, she is offline %i ms later, and gets no number',
     async (his, ms) => {
       const { enter, doubles, network, secret, until } = await planTrip()

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { everyNth } from '../../../test/thorough.js'
 import { editKey } from '../../client/store/edit.js'
 import type { Waiting } from '../../client/waiting.js'
 import { observeSaving } from '../index.js'
@@ -82,18 +83,21 @@ describe("[X10] a draft's revision stands for its value", () => {
   }
 
   const cases = ['plan', 'other'].flatMap((key) => ['offline', 'after her return'].map((when) => ({ key, when })))
-  it.each(cases)('Ben writes $key with the same revision, and she compares $when', async ({ key, when }) => {
-    const trip = await draft()
-    const { ann, network, done, until, revision } = trip
-    const compare = () => ann.room.store.compareAndSet('plan', { revision }, 'Ann again')
-    const early = when === 'offline' && compare()
-    await benWrites(trip, key, revision)
-    network.goOnline('ann')
-    await until(() => ann.room.store.observe('filler').current)
-    expect(await done(early || compare())).toBe(key !== 'plan')
-    expect((await ann.store())['plan']).toBe(key === 'plan' ? 'Ben' : 'Ann again')
-    expect(ann.room.unmerged.current.map(({ key }) => key)).toEqual(key === 'plan' ? ['plan'] : [])
-  })
+  it.each(everyNth(cases, 3))(
+    'Ben writes $key with the same revision, and she compares $when',
+    async ({ key, when }) => {
+      const trip = await draft()
+      const { ann, network, done, until, revision } = trip
+      const compare = () => ann.room.store.compareAndSet('plan', { revision }, 'Ann again')
+      const early = when === 'offline' && compare()
+      await benWrites(trip, key, revision)
+      network.goOnline('ann')
+      await until(() => ann.room.store.observe('filler').current)
+      expect(await done(early || compare())).toBe(key !== 'plan')
+      expect((await ann.store())['plan']).toBe(key === 'plan' ? 'Ben' : 'Ann again')
+      expect(ann.room.unmerged.current.map(({ key }) => key)).toEqual(key === 'plan' ? ['plan'] : [])
+    },
+  )
 
   it('a revision that she has overwritten fails, also in a transaction', async () => {
     const trip = await draft()
@@ -140,7 +144,7 @@ describe('[X10] a box that fails keeps no write from the disk', () => {
 
   const ends = ['closes', 'leaves'] as const
   const cases = ends.flatMap((end) => ['answers 503', 'stalls'].map((how) => ({ end, how })))
-  it.each(cases)('the box $how, and she writes and $end', async ({ end, how }) => {
+  it.each(everyNth(cases, 4, 1))('the box $how, and she writes and $end', async ({ end, how }) => {
     const { ann, network, done, visit, mend } = await failing(how === 'stalls' ? () => new Promise(() => {}) : fail)
     const written = ann.room.store.set('note', 'hers')
     if (end === 'leaves') void ann.room.leave()
@@ -153,28 +157,31 @@ describe('[X10] a box that fails keeps no write from the disk', () => {
     expect(await visit('ben', (ben) => ben.store())).toEqual({ city: 'Porto', seat: 'Ben', note: 'hers' })
   })
 
-  it.each([true, false])('a decision waits for the box, which returns within the visit: %s', async (isBack) => {
-    const { ann, network, until, reasons, mend } = await failing(fail)
-    let won: boolean | undefined
-    void ann.room.store.compareAndSet('seat', { revision: 0 }, 'Ann').then((result) => {
-      won = result
-    })
-    let typed = 0
-    for (; typed < 8; typed++) await Promise.all([ann.set('note', typed), network.advance(0)])
-    await network.advance(6_000)
-    expect(won).toBeUndefined()
-    expect(reasons.at(-1)?.message).toContain('mailbox')
-    if (!isBack) await network.advance(30_000)
-    expect(won).toBeUndefined()
-    mend()
-    const writes: Promise<unknown>[] = []
-    const waited = await until(() => writes.push(ann.room.store.set('note', typed++)) && won !== undefined)
-    expect(won).toBe(false)
-    expect(waited).toBeLessThan(isBack ? 4_000 : 6_000)
-    await ann.saved()
-    await Promise.all(writes)
-    expect(await ann.store()).toEqual({ city: 'Porto', seat: 'Ben', note: typed - 1 })
-  })
+  it.each(everyNth([true, false], 2, 1))(
+    'a decision waits for the box, which returns within the visit: %s',
+    async (isBack) => {
+      const { ann, network, until, reasons, mend } = await failing(fail)
+      let won: boolean | undefined
+      void ann.room.store.compareAndSet('seat', { revision: 0 }, 'Ann').then((result) => {
+        won = result
+      })
+      let typed = 0
+      for (; typed < 8; typed++) await Promise.all([ann.set('note', typed), network.advance(0)])
+      await network.advance(6_000)
+      expect(won).toBeUndefined()
+      expect(reasons.at(-1)?.message).toContain('mailbox')
+      if (!isBack) await network.advance(30_000)
+      expect(won).toBeUndefined()
+      mend()
+      const writes: Promise<unknown>[] = []
+      const waited = await until(() => writes.push(ann.room.store.set('note', typed++)) && won !== undefined)
+      expect(won).toBe(false)
+      expect(waited).toBeLessThan(isBack ? 4_000 : 6_000)
+      await ann.saved()
+      await Promise.all(writes)
+      expect(await ann.store()).toEqual({ city: 'Porto', seat: 'Ben', note: typed - 1 })
+    },
+  )
 
   it.each([0, 4_000])('a leave() after %i ms keeps the write, and ends soon', async (ms) => {
     const { ann, network, until, visit, mend } = await failing(fail)

@@ -40,8 +40,8 @@ const allLosses = [
   ['leads', 'silent'],
   ['follows', 'silent'],
 ] as const
-/** Without `isThorough`, each loss runs in one of the two stories. */
-const lossesOf = (story: number) => allLosses.filter((_, i) => isThorough || (i + (i >> 2)) % 2 === story)
+/** Without `isThorough`, the first story has a silent follower, and the second a sole voter. */
+const lossesOf = (story: number) => allLosses.filter((_, i) => isThorough || i === [7, 3][story])
 
 describe('[X10] a page that is cut off writes a draft', () => {
   it.each(lossesOf(0))('she %s, her line is %s, and all that was local outlives her tab', async (how, line) => {
@@ -139,28 +139,34 @@ describe('[X10] a page that is cut off writes a draft', () => {
     },
   )
 
-  it('a draft that ends for the copy waits only once for a sleeper whom the server still shows', async () => {
-    const { ann, ben, enter, doubles, done } = await afterLoss('opens the app, and has left not last', 'offline')
-    await ann.set('note', 1)
-    await done((ben as Person).room.counter('n').add(1))
-    await ben?.saved()
-    await ann.crash()
-    doubles.setAsleep('ben', true)
-    doubles.setLine('ann', 'up')
-    const next = await enter('ann')
-    expect(await next.store()).toMatchObject({ note: 1 })
-    expect(next.took).toBeLessThan(7_000)
-  })
+  it.runIf(isThorough)(
+    'a draft that ends for the copy waits only once for a sleeper whom the server still shows',
+    async () => {
+      const { ann, ben, enter, doubles, done } = await afterLoss('opens the app, and has left not last', 'offline')
+      await ann.set('note', 1)
+      await done((ben as Person).room.counter('n').add(1))
+      await ben?.saved()
+      await ann.crash()
+      doubles.setAsleep('ben', true)
+      doubles.setLine('ann', 'up')
+      const next = await enter('ann')
+      expect(await next.store()).toMatchObject({ note: 1 })
+      expect(next.took).toBeLessThan(7_000)
+    },
+  )
 
-  it('her call goes on as soon as the network is back, also after a minute of failed reads', async () => {
-    const { ann, network, doubles, done } = await afterLoss('opens the app, and has left last', 'offline')
-    const seat = takeSeat(ann)
-    await network.advance(60_000)
-    network.goOnline('ann')
-    const from = doubles.world.now
-    expect(await done(seat)).toBe(true)
-    expect(doubles.world.now - from).toBeLessThan(2_000)
-  })
+  it.runIf(isThorough)(
+    'her call goes on as soon as the network is back, also after a minute of failed reads',
+    async () => {
+      const { ann, network, doubles, done } = await afterLoss('opens the app, and has left last', 'offline')
+      const seat = takeSeat(ann)
+      await network.advance(60_000)
+      network.goOnline('ann')
+      const from = doubles.world.now
+      expect(await done(seat)).toBe(true)
+      expect(doubles.world.now - from).toBeLessThan(2_000)
+    },
+  )
 
   it('a decision that is aborted while it waits never takes effect', async () => {
     const { ann, network, done } = await afterLoss('is alone', 'offline')

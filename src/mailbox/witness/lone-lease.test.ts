@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { everyNth } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import type { Room } from '../../client/room.js'
 import { doublesOf } from '../../testing/doubles.js'
 import { createRepeatingNetwork } from '../../testing/test-repeating.js'
@@ -54,7 +54,7 @@ describe('[S20] two pages never both say "Only you have the pen"', () => {
   const alone = faults.flatMap((fault) =>
     instants.flatMap((after) => [0, 3_000, 9_000, 14_000].map((later) => [fault, after, later] as const)),
   )
-  it.each(everyNth(alone, 21))(
+  it.each(everyNth(alone, 84, 63))(
     'Ann is alone and %s %i ms after her grant, and Ben comes %i ms later',
     async (fault, after, later) => {
       const trip = await planTrip('/signal', { latency: 25 })
@@ -74,7 +74,7 @@ describe('[S20] two pages never both say "Only you have the pen"', () => {
       faults.flatMap((fault) => [0, 60, 500, 6_000].map((after) => [count, name, fault, after] as const)),
     ),
   )
-  it.each(everyNth(together, 15))('of %i, %s is %s %i ms after the grant', async (count, name, fault, after) => {
+  it.each(everyNth(together, 48, 45))('of %i, %s is %s %i ms after the grant', async (count, name, fault, after) => {
     const trip = await planTrip('/signal', { latency: 25 })
     const rooms: Room[] = []
     for (const one of ['ann', 'ben', 'cat'].slice(0, count)) rooms.push((await trip.enter(one)).room)
@@ -88,17 +88,20 @@ describe('[S20] two pages never both say "Only you have the pen"', () => {
     await passesOn(trip, hers, his)
   })
 
-  it('also if her hidden page runs its timers once a minute, which costs no lock while she is online', async () => {
-    const trip = await planTrip()
-    const hers = askForPen((await trip.enter('ann')).room)
-    await trip.until(hers.hasPen)
-    trip.doubles.pages[0]?.setCondition({ visible: false, phone: false, frozen: false })
-    for (const { page } of trip.doubles.internet.sockets) page.timerGrain = 60_000
-    await trip.network.advance(130_000)
-    expect(hers.hasPen()).toBe(true)
-    takeLine(trip, 'ann', 'silent')
-    await passesOn(trip, hers, askForPen((await trip.open('ben')).room))
-  })
+  it.runIf(isThorough)(
+    'also if her hidden page runs its timers once a minute, which costs no lock while she is online',
+    async () => {
+      const trip = await planTrip()
+      const hers = askForPen((await trip.enter('ann')).room)
+      await trip.until(hers.hasPen)
+      trip.doubles.pages[0]?.setCondition({ visible: false, phone: false, frozen: false })
+      for (const { page } of trip.doubles.internet.sockets) page.timerGrain = 60_000
+      await trip.network.advance(130_000)
+      expect(hers.hasPen()).toBe(true)
+      takeLine(trip, 'ann', 'silent')
+      await passesOn(trip, hers, askForPen((await trip.open('ben')).room))
+    },
+  )
 })
 
 describe('[S20] a hold whose lease ends unconfirmed', () => {
@@ -160,7 +163,7 @@ describe('[S20] a hold whose lease ends unconfirmed', () => {
 
 describe('[S20] a lone holder keeps her lock', () => {
   const gaps = faults.flatMap((fault) => [0, 500, 1_000, 1_500, 1_900].map((after) => [fault, after] as const))
-  it.each(everyNth(gaps, 2))('if she is %s for 6 s, from %i ms after a ping', async (fault, after) => {
+  it.each(everyNth(gaps, 15, 14))('if she is %s for 6 s, from %i ms after a ping', async (fault, after) => {
     const trip = await planTrip('/signal', { latency: 60 })
     const lock = await trip.done((await trip.enter('ann')).room.locks.acquire('plan'))
     await trip.network.advance(10_000 + after)
@@ -190,16 +193,19 @@ describe('[S20] a lone holder keeps her lock', () => {
     expect(lock.state).toBe('held')
   })
 
-  it.each(['votes', 'does not vote'])('without a server, while a page that %s is connected', async (role) => {
-    const { enter, done, network } = await planTrip()
-    const { room } = await enter('ann')
-    await enter('ben', { role: role === 'votes' ? 'voter' : 'learner' })
-    const lock = await done(room.locks.acquire('plan'))
-    await network.settle()
-    network.stopServer()
-    await network.advance(3 * lease)
-    expect(lock.state).toBe('held')
-  })
+  it.each(everyNth(['votes', 'does not vote'], 2, 1))(
+    'without a server, while a page that %s is connected',
+    async (role) => {
+      const { enter, done, network } = await planTrip()
+      const { room } = await enter('ann')
+      await enter('ben', { role: role === 'votes' ? 'voter' : 'learner' })
+      const lock = await done(room.locks.acquire('plan'))
+      await network.settle()
+      network.stopServer()
+      await network.advance(3 * lease)
+      expect(lock.state).toBe('held')
+    },
+  )
 
   const sleeps = [true, false].flatMap((counts) =>
     [4_000, 13_500, 30_000, 3_600_000].map((ms) => [ms, counts] as const),
@@ -216,7 +222,7 @@ describe('[S20] a lone holder keeps her lock', () => {
     expect(lock.state).toBe('held')
   })
 
-  it('after a sleep of her three tabs, which each hold one', async () => {
+  it.runIf(isThorough)('after a sleep of her three tabs, which each hold one', async () => {
     const { enter, done, doubles, network } = await planTrip()
     const tabs = [await enter('ann'), await enter('ann'), await enter('ann')]
     await network.settle()

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { isThorough } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { editKey } from '../../client/store/edit.js'
 import { replicate } from '../../reducer/index.js'
 import { mailbox } from '../index.js'
@@ -40,20 +40,23 @@ describe('[X9] a page that reaches the server goes on', () => {
         ] as [number, number[]][])
       : []),
   ]
-  it.each(cases)('of %i, those at %j vanish, and the others write and play within 5 s', async (count, gone) => {
-    const { people, doubles, timeOf, done, network, until } = await together(count)
-    const stayers = people.filter((_, i) => !gone.includes(i))
-    const games = stayers.map(({ room }) => replicate(room, 'game', rules))
-    await done(Promise.all(games.map(({ loaded }) => loaded)))
-    await network.advance(20_000)
-    for (const i of gone) doubles.setAsleep(names[i] as string, true)
-    const calls = stayers.flatMap(({ room }, i) => [room.counter('n').add(1), games[i]?.dispatch(room.user)])
-    expect(await timeOf(Promise.all(calls))).toBeLessThan(5_000)
-    for (const one of stayers) await one.saved()
-    for (const i of gone) doubles.setAsleep(names[i] as string, false)
-    await until(() => people.every(({ room }) => room.members.current.length === count && room.status === 'ready'))
-    for (const { room } of people) expect(await done(room.counter('n').get())).toBe(stayers.length)
-  })
+  it.each(isThorough ? cases : cases.slice(0, 1))(
+    'of %i, those at %j vanish, and the others write and play within 5 s',
+    async (count, gone) => {
+      const { people, doubles, timeOf, done, network, until } = await together(count)
+      const stayers = people.filter((_, i) => !gone.includes(i))
+      const games = stayers.map(({ room }) => replicate(room, 'game', rules))
+      await done(Promise.all(games.map(({ loaded }) => loaded)))
+      await network.advance(20_000)
+      for (const i of gone) doubles.setAsleep(names[i] as string, true)
+      const calls = stayers.flatMap(({ room }, i) => [room.counter('n').add(1), games[i]?.dispatch(room.user)])
+      expect(await timeOf(Promise.all(calls))).toBeLessThan(5_000)
+      for (const one of stayers) await one.saved()
+      for (const i of gone) doubles.setAsleep(names[i] as string, false)
+      await until(() => people.every(({ room }) => room.members.current.length === count && room.status === 'ready'))
+      for (const { room } of people) expect(await done(room.counter('n').get())).toBe(stayers.length)
+    },
+  )
 
   it.each([
     ['stays online', 'up', 16_000],
@@ -88,7 +91,7 @@ describe('[X9] a page that reaches the server goes on', () => {
     expect(took).toBeLessThan(21_000)
   })
 
-  it.each(['ann', 'ben'])("%s's lid is shut for 7 s, and her waiting calls go on", async (name) => {
+  it.each(everyNth(['ann', 'ben'], 2))("%s's lid is shut for 7 s, and her waiting calls go on", async (name) => {
     const { people, doubles, done, network, merges } = await together(2)
     const [sleeper, other] = name === 'ann' ? people : [...people].reverse()
     if (!sleeper || !other) throw new Error('expected two people')
@@ -174,7 +177,7 @@ describe('[X9] a page that reaches the server goes on', () => {
     expect(lines).toContain('comity (private) rule: majority-gone: fork')
   })
 
-  it('two connected people go on as fast as before when the server stops', async () => {
+  it.runIf(isThorough)('two connected people go on as fast as before when the server stops', async () => {
     const { ann, ben, network, timeOf, merges, done } = await together(2)
     const tickets = () => timeOf(Promise.all([ann, ben].map(({ room }) => room.counter('n').add(1))))
     // The delay of each frame is random, so one call says little.

@@ -64,7 +64,7 @@ async function endOfListener(): Promise<void> {
 
 const saved = { note: 'new', list: ['tea', 'jam'] }
 
-describe.each(kinds)('[S26] with %s', (kind) => {
+describe.each(everyNth(kinds, 2))('[S26] with %s', (kind) => {
   const events = ['pagehide', 'pagehide, before the listener of the app', 'visibilitychange'] as const
   it.each(events)('a save in %s is there at the next visit', async (event) => {
     const { ann, peer, done, nextVisit } = await together(kind)
@@ -176,18 +176,21 @@ it('[S26] her other tab sends a last save at once', async () => {
   expect(note.current?.value).toBe('new')
 })
 
-it.each(kinds)('[S26] a page with %s that returns from the cache sends its last save itself, once', async (kind) => {
-  const { ann, peer, network, done, nextVisit } = await together(kind)
-  await done(ann.room.store.get('list'))
-  peer.suspend()
-  save(ann.room)
-  await network.advance(2_000)
-  peer.resume()
-  await network.advance(10_000)
-  await done(ann.room.store.set('note', 'newer'))
-  ann.page.close()
-  expect(await nextVisit()).toEqual([{ ...saved, note: 'newer' }, []])
-})
+it.each(everyNth(kinds, 2))(
+  '[S26] a page with %s that returns from the cache sends its last save itself, once',
+  async (kind) => {
+    const { ann, peer, network, done, nextVisit } = await together(kind)
+    await done(ann.room.store.get('list'))
+    peer.suspend()
+    save(ann.room)
+    await network.advance(2_000)
+    peer.resume()
+    await network.advance(10_000)
+    await done(ann.room.store.set('note', 'newer'))
+    ann.page.close()
+    expect(await nextVisit()).toEqual([{ ...saved, note: 'newer' }, []])
+  },
+)
 
 it('[S26] a visit does not say saved before it has the writes of a first visit', async () => {
   const { ben, open, network, until } = await pair('a mailbox')
@@ -252,7 +255,7 @@ it('[S26] the first read of a page that does not wait for its room has the last 
   expect((await done(room.store.get('note')))?.value).toBe('new')
 })
 
-describe.each(kinds)('[S26] a lone page with %s', (kind) => {
+describe.each(everyNth(kinds, 2))('[S26] a lone page with %s', (kind) => {
   const steps: Record<'set' | 'delete', (room: Room) => Promise<unknown>> = {
     set: ({ store }) => store.set('note', 'earlier'),
     delete: ({ store }) => store.delete('note'),

@@ -1,6 +1,7 @@
 /** The bytes that rounds send, for values that change in place and views that reuse their objects. */
 import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { isThorough } from '../../../../test/thorough.js'
 import { CborWriter } from '../../../shared/cbor-writer.js'
 import { decodeValue, encodeValue, type Value } from '../../../shared/value.js'
 import { viewBytesMax } from '../../limits.js'
@@ -96,7 +97,7 @@ it('[U7] a copy has the content and the size of its value, whichever copy it is 
       }
     }
   })
-  await fc.assert(property, { numRuns: 100 })
+  await fc.assert(property, { numRuns: isThorough ? 100 : 25 })
 })
 
 it('[U7] a guest is sent the same bytes as if it were alone, also if the source and `view` change objects in place', async () => {
@@ -121,7 +122,7 @@ it('[U7] a guest is sent the same bytes as if it were alone, also if the source 
       }
     }
   })
-  await fc.assert(property, { numRuns: 100 })
+  await fc.assert(property, { numRuns: isThorough ? 100 : 25 })
 })
 
 type Note = { id: number; text: string }
