@@ -2,13 +2,14 @@ import { describe, expect, it } from 'vitest'
 import { checkLayers } from '../scripts/layers.js'
 import { checkPurity } from '../scripts/purity.js'
 import { readSources } from '../scripts/tree.js'
+import { isThorough } from './thorough.js'
 
 function layerSentences(sources: Record<string, string>): string[] {
   return checkLayers(new Map(Object.entries(sources))).map(({ sentence }) => sentence)
 }
 
 describe('the layer table', () => {
-  it('holds for the tree', () => {
+  it.runIf(isThorough)('holds for the tree', () => {
     expect([...checkLayers(readSources())]).toEqual([])
   })
 
@@ -125,7 +126,7 @@ describe('the purity of the core', () => {
     return checkPurity(new Map([['raft/raft.ts', source]])).map(({ sentence }) => sentence)
   }
 
-  it('holds for the tree', () => {
+  it.runIf(isThorough)('holds for the tree', () => {
     expect(checkPurity(readSources())).toEqual([])
   })
 

@@ -1,6 +1,7 @@
 // @vitest-environment jsdom
 import { Activity, createElement as h, type ReactNode, useEffect, useMemo } from 'react'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { writesOf } from '../client/entry-peer.js'
 import type { Room } from '../index.js'
 import { replicate } from '../reducer/index.js'
@@ -66,7 +67,7 @@ it('shows `initial`, then the state of the room, with inline rules under StrictM
   expect(watch).toHaveBeenCalledOnce()
 })
 
-it('shows a pending action in `current` and `pending`, and not in `confirmed`', async () => {
+it.runIf(isThorough)('shows a pending action in `current` and `pending`, and not in `confirmed`', async () => {
   const { until } = render(inRoom(h(Sum)))
   await until('[0 0 0]')
   network.partition(['own'])
@@ -164,43 +165,46 @@ it('passes `online` on, and deletes the game', async () => {
   await plain.until('[0 0 0]')
 })
 
-it.each(['dropped', 'onDropped', 'onError'])('tells of an action that a merge drops, by %s', async (way) => {
-  const reads = way === 'dropped'
-  const join = (name: string): Promise<Room> =>
-    network.page(name).join('apart', { partition: 'continue', onWaiting: () => {} })
-  const [many, few] = [await join('many'), await join('few')]
-  const rules = {
-    initial: 0,
-    reduce(total: number, more: number): number {
-      if (total + more > 10) throw new Error('Too much')
-      return total + more
-    },
-  }
-  const [onError, onDropped] = [vi.fn(), vi.fn()]
-  function Dropped(): ReactNode {
-    view = useReplicated('sum', {
-      ...rules,
-      onError,
-      ...(way === 'onDropped' && { onDropped: (one) => onDropped(one) }),
-    })
-    return `${view.confirmed}:${reads ? view.dropped.map(({ action, message }) => `${action} ${message}`) : ''}`
-  }
-  const theirs = replicate(many, 'sum', rules)
-  const { until } = render(h(RoomProvider, { room: few }, h(Dropped)))
-  await view.dispatch(1)
-  await network.settle()
-  network.partition(['many'], ['few'])
-  await Promise.all([view.dispatch(7), theirs.dispatch(2), network.advance(25_000)])
-  for (const more of [2, 2]) await theirs.dispatch(more)
-  network.heal()
-  await network.advance(25_000)
-  await until(reads ? /^7:7 .*Too much/ : '7:')
-  await eventually(() => expect(onError).toHaveBeenCalledTimes(way === 'onError' ? 1 : 0))
-  expect(onDropped.mock.calls).toMatchObject(way === 'onDropped' ? [[{ action: 7, reason: 'refused' }]] : [])
-  expect(view.dropped).toHaveLength(way === 'onDropped' ? 0 : 1)
-  await view.dismiss(view.dropped.map(({ id }) => id))
-  await until('7:')
-})
+it.each(everyNth(['dropped', 'onDropped', 'onError'], 3, 1))(
+  'tells of an action that a merge drops, by %s',
+  async (way) => {
+    const reads = way === 'dropped'
+    const join = (name: string): Promise<Room> =>
+      network.page(name).join('apart', { partition: 'continue', onWaiting: () => {} })
+    const [many, few] = [await join('many'), await join('few')]
+    const rules = {
+      initial: 0,
+      reduce(total: number, more: number): number {
+        if (total + more > 10) throw new Error('Too much')
+        return total + more
+      },
+    }
+    const [onError, onDropped] = [vi.fn(), vi.fn()]
+    function Dropped(): ReactNode {
+      view = useReplicated('sum', {
+        ...rules,
+        onError,
+        ...(way === 'onDropped' && { onDropped: (one) => onDropped(one) }),
+      })
+      return `${view.confirmed}:${reads ? view.dropped.map(({ action, message }) => `${action} ${message}`) : ''}`
+    }
+    const theirs = replicate(many, 'sum', rules)
+    const { until } = render(h(RoomProvider, { room: few }, h(Dropped)))
+    await view.dispatch(1)
+    await network.settle()
+    network.partition(['many'], ['few'])
+    await Promise.all([view.dispatch(7), theirs.dispatch(2), network.advance(25_000)])
+    for (const more of [2, 2]) await theirs.dispatch(more)
+    network.heal()
+    await network.advance(25_000)
+    await until(reads ? /^7:7 .*Too much/ : '7:')
+    await eventually(() => expect(onError).toHaveBeenCalledTimes(way === 'onError' ? 1 : 0))
+    expect(onDropped.mock.calls).toMatchObject(way === 'onDropped' ? [[{ action: 7, reason: 'refused' }]] : [])
+    expect(view.dropped).toHaveLength(way === 'onDropped' ? 0 : 1)
+    await view.dismiss(view.dropped.map(({ id }) => id))
+    await until('7:')
+  },
+)
 
 it.each<[ReactNode, RegExp]>([
   [h(Sum, { reduce: 1 as never }), /^TypeError: useReplicated: expected a function as options.reduce/],
@@ -220,20 +224,23 @@ it.each<[ReactNode, RegExp]>([
 
 it('names itself outside a provider', () => render(h(Sum)).until(/^MissingProviderError: useReplicated\(\)/))
 
-it('replicate() with an inline reduce in a component tells onError the remedy, although React stops rendering', async () => {
-  await replicate(other, 'sum', sum).dispatch(5)
-  const onError = vi.fn()
-  const Inline = (): ReactNode =>
-    useObservable(replicate(own, 'sum', { initial: 0, reduce: (total, more: number) => total + more, onError }))
-  render(h(Inline))
-  await network.settle()
-  await network.advance(3_000)
-  expect(onError.mock.calls).toMatchObject([
-    [{ name: 'GameError', reason: 'inline', message: expect.stringContaining('useReplicated') }],
-  ])
-})
+it.runIf(isThorough)(
+  'replicate() with an inline reduce in a component tells onError the remedy, although React stops rendering',
+  async () => {
+    await replicate(other, 'sum', sum).dispatch(5)
+    const onError = vi.fn()
+    const Inline = (): ReactNode =>
+      useObservable(replicate(own, 'sum', { initial: 0, reduce: (total, more: number) => total + more, onError }))
+    render(h(Inline))
+    await network.settle()
+    await network.advance(3_000)
+    expect(onError.mock.calls).toMatchObject([
+      [{ name: 'GameError', reason: 'inline', message: expect.stringContaining('useReplicated') }],
+    ])
+  },
+)
 
-it('replicate() with an inline reduce in useMemo is no fault, also in two components', async () => {
+it.runIf(isThorough)('replicate() with an inline reduce in useMemo is no fault, also in two components', async () => {
   await replicate(other, 'sum', sum).dispatch(5)
   const Kept = (): ReactNode =>
     useObservable(

@@ -2,6 +2,7 @@
 /** What the hooks do while a route mounts, hides and ends. */
 import { Activity, createElement as h, type ReactNode, useEffect, useMemo, useState } from 'react'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import type { Lock, Room } from '../index.js'
 import { type ActionContext, replicate } from '../reducer/index.js'
 import type { TestNetwork } from '../testing/index.js'
@@ -86,7 +87,7 @@ describe('useVariable', () => {
 })
 
 describe('[S15] a write from before the load outlasts its route', () => {
-  it.each(['local', 'synced'] as const)('of useVariable, until %s', async (until) => {
+  it.each(everyNth(['local', 'synced'] as const, 2, 1))('of useVariable, until %s', async (until) => {
     await run(other.variable('names').set('Ann'))
     if (until === 'synced') own = await network.page('new').join('r', { until: 'local', linger: 0 })
     const [set, saved] = writeAndGo(
@@ -104,7 +105,7 @@ describe('[S15] a write from before the load outlasts its route', () => {
     reduce: (all: { move: string; time: number }[], move: string, { time }: ActionContext) => [...all, { move, time }],
   }
 
-  it('of useReplicated, with the time of the room', async () => {
+  it.runIf(isThorough)('of useReplicated, with the time of the room', async () => {
     const theirs = replicate(other, 'game', rules)
     await run(theirs.loaded)
     const before = theirs.now()
@@ -138,27 +139,30 @@ describe('no render has half a transaction after 6 s', () => {
   const write = (value: number): Promise<unknown> =>
     run(other.store.transact({ then: ['a', 'b'].map((set) => ({ set, value })) }))
 
-  it.each(['kept by the route', 'shown by a header too', 'kept by the app'])('with a view that is %s', async (how) => {
-    await write(1)
-    const seen = new Set<string>()
-    const ofApp = own.store.observe('a')
-    if (how === 'shown by a header too') ofApp.subscribe(() => {})
-    const use = (): ReactNode => {
-      const a = useMemo(() => (how === 'kept by the app' ? ofApp : own.store.observe('a')), [])
-      const shown = `${useObservable(a)?.value} ${useObservable(own.store.observe('b'))?.value}`
-      seen.add(shown)
-      return shown
-    }
-    const children = route(use)
-    const view = render(h(Activity, { mode: 'visible', children }))
-    await view.until('1 1')
-    view.show(how === 'kept by the app' ? null : h(Activity, { mode: 'hidden', children }))
-    await network.advance(6_000)
-    await write(2)
-    view.show(h(Activity, { mode: 'visible', children: route(use) }))
-    await view.until('2 2')
-    expect([...seen]).toEqual(['undefined undefined', '1 1', '2 2'])
-  })
+  it.each(everyNth(['kept by the route', 'shown by a header too', 'kept by the app'], 3, 2))(
+    'with a view that is %s',
+    async (how) => {
+      await write(1)
+      const seen = new Set<string>()
+      const ofApp = own.store.observe('a')
+      if (how === 'shown by a header too') ofApp.subscribe(() => {})
+      const use = (): ReactNode => {
+        const a = useMemo(() => (how === 'kept by the app' ? ofApp : own.store.observe('a')), [])
+        const shown = `${useObservable(a)?.value} ${useObservable(own.store.observe('b'))?.value}`
+        seen.add(shown)
+        return shown
+      }
+      const children = route(use)
+      const view = render(h(Activity, { mode: 'visible', children }))
+      await view.until('1 1')
+      view.show(how === 'kept by the app' ? null : h(Activity, { mode: 'hidden', children }))
+      await network.advance(6_000)
+      await write(2)
+      view.show(h(Activity, { mode: 'visible', children: route(use) }))
+      await view.until('2 2')
+      expect([...seen]).toEqual(['undefined undefined', '1 1', '2 2'])
+    },
+  )
 })
 
 it('a view whose load the app has awaited does not look empty when its route returns after 6 s', async () => {

@@ -2,7 +2,7 @@
 /** One table for `editKey` and `useEdit` without options: a person's text is stored or listed, also after a fault or a colleague's write. */
 import { createElement as h } from 'react'
 import { describe, expect, it } from 'vitest'
-import { everyNth } from '../../test/thorough.js'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { type Edit, editKey, type Room } from '../index.js'
 import { planWitnessedTrip } from '../mailbox/test-trip.js'
 import { type EditView, RoomProvider, useEdit } from './index.js'
@@ -49,9 +49,9 @@ const fields: Record<string, (room: Room) => Field> = {
 }
 
 /** Times after her last letter, ms. A round trip takes 20 to 40. */
-const instants = everyNth([15, 0, 1_000, 5, 10, 20, 25, 30, 35, 45], 8)
+const instants = everyNth([15, 0, 1_000, 5, 10, 20, 25, 30, 35, 45], isThorough ? 8 : 10)
 
-describe.each(Object.entries(fields))('[S18][N5] %s', (_, fieldOf) => {
+describe.each(everyNth(Object.entries(fields), 2, 1))('[S18][N5] %s', (_, fieldOf) => {
   /** With a mailbox an outage has a draft. Without one, Ben and Cy keep the majority, and her changes wait. */
   async function open(hasMailbox = true) {
     const trip = await planWitnessedTrip()
@@ -117,7 +117,7 @@ describe.each(Object.entries(fields))('[S18][N5] %s', (_, fieldOf) => {
     })
   })
 
-  it.each(['of Ben', undefined])('is lost, and lists her text, if Ben makes the value %s', async (his) => {
+  it.each(everyNth(['of Ben', undefined], 2))('is lost, and lists her text, if Ben makes the value %s', async (his) => {
     const { ben, network, field, reset, type, outcome } = await open()
     for (const instant of instants)
       for (const more of ['', 'efghijklmnop']) {

@@ -1,6 +1,6 @@
 /** The lock of a record outlasts a page load, and the swap of a form. */
 import { describe, expect, it } from 'vitest'
-import { everyNth, inTurns } from '../../test/thorough.js'
+import { everyNth, inTurns, isThorough } from '../../test/thorough.js'
 import { planOffice, type TabOptions } from './test-office.js'
 import type { OpenRecord, RecordState } from './types.js'
 
@@ -46,7 +46,7 @@ describe('her next page goes on with the lock', () => {
   const cases = ['ann', 'ben'].flatMap((first) =>
     [true, false].flatMap((asks) => [0, 15, 40, 100, 1_000, 8_000].map((after) => ({ first, asks, after }))),
   )
-  it.each(everyNth(cases, 7))('$first leads, Ben asks: $asks, $after ms later', async (one) => {
+  it.each(everyNth(cases, isThorough ? 7 : 24))('$first leads, Ben asks: $asks, $after ms later', async (one) => {
     const { ann, ben, load, pass, until, isSteady } = await benAsks({ first: one.first, asks: one.asks })
     ann.end('close')
     await pass(one.after)
@@ -60,19 +60,22 @@ describe('her next page goes on with the lock', () => {
     await until(() => ben.record.current.mayEdit, 500)
   })
 
-  it.each(inTurns([0], [0, 20, 50, 100, 150, 200, 300, 500], 3))('also if the second goes after %i ms', async (ms) => {
-    const { ann, load, pass, until, isSteady } = await benAsks()
-    ann.end('close')
-    const second = await load()
-    await pass(ms)
-    second.end('close')
-    const third = await load()
-    await until(() => third.record.current.hasLock)
-    await pass(11_000)
-    isSteady()
-  })
+  it.runIf(isThorough).each(inTurns([0], [0, 20, 50, 100, 150, 200, 300, 500], 3))(
+    'also if the second goes after %i ms',
+    async (ms) => {
+      const { ann, load, pass, until, isSteady } = await benAsks()
+      ann.end('close')
+      const second = await load()
+      await pass(ms)
+      second.end('close')
+      const third = await load()
+      await until(() => third.record.current.hasLock)
+      await pass(11_000)
+      isSteady()
+    },
+  )
 
-  it.each(['ann', 'ben'])('also if her page had no time for a goodbye, and %s leads', async (first) => {
+  it.each(everyNth(['ann', 'ben'], 2))('also if her page had no time for a goodbye, and %s leads', async (first) => {
     const { ann, load, until, isSteady } = await benAsks({ first })
     ann.end('crash')
     const next = await load()
@@ -82,7 +85,7 @@ describe('her next page goes on with the lock', () => {
     expect(editors).toEqual([undefined])
   })
 
-  it('also if she got the lock before her first change', async () => {
+  it.runIf(isThorough)('also if she got the lock before her first change', async () => {
     const { ann, ben, load, until } = await benAsks()
     ann.record.handOver()
     await until(() => ben.record.current.hasLock && ann.record.current.editor)
@@ -97,7 +100,7 @@ describe('her next page goes on with the lock', () => {
   })
 })
 
-it('keeps the order of the askers, and their 30 s go on', async () => {
+it.runIf(isThorough)('keeps the order of the askers, and their 30 s go on', async () => {
   const { ann, ben, desk, load, pass, until } = await benAsks()
   const cem = await desk('cem')
   cem.record.ask()
@@ -113,7 +116,7 @@ it('keeps the order of the askers, and their 30 s go on', async () => {
   await until(() => ben.record.current.asker?.user === 'cem', 500)
 })
 
-it.each([true, false])('frees the record after 10 s without her. Ben asks: %s', async (asks) => {
+it.each(everyNth([true, false], 2))('frees the record after 10 s without her. Ben asks: %s', async (asks) => {
   const { ann, ben, list, tab, pass, until, isSteady } = await benAsks({ asks })
   ann.end('close')
   await tab('ann')
@@ -123,41 +126,47 @@ it.each([true, false])('frees the record after 10 s without her. Ben asks: %s', 
   expect(list.current.get(1)?.editor?.user).toBe(asks ? 'ben' : undefined)
 })
 
-it.each(inTurns([0], [0, 30, 60, 100, 150, 200, 300, 500], 3))('lets Ben take over %i ms into her load', async (ms) => {
-  const { ann, ben, load, pass, until } = await benAsks()
-  ann.end('close')
-  await pass(500)
-  const next = await load()
-  await pass(ms)
-  ben.record.takeOver()
-  await until(() => ben.record.current.hasLock && ben.record.current.mayEdit, 1_000)
-  await pass(12_000)
-  expect([ben.record.current.hasLock, next.record.current.editor?.user]).toEqual([true, 'ben'])
-})
+it.runIf(isThorough).each(inTurns([0], [0, 30, 60, 100, 150, 200, 300, 500], 3))(
+  'lets Ben take over %i ms into her load',
+  async (ms) => {
+    const { ann, ben, load, pass, until } = await benAsks()
+    ann.end('close')
+    await pass(500)
+    const next = await load()
+    await pass(ms)
+    ben.record.takeOver()
+    await until(() => ben.record.current.hasLock && ben.record.current.mayEdit, 1_000)
+    await pass(12_000)
+    expect([ben.record.current.hasLock, next.record.current.editor?.user]).toEqual([true, 'ben'])
+  },
+)
 
-it('shows her to a page that opens meanwhile, which cannot take the lock for its own draft', async () => {
-  const { ann, ben, desk, load, pass, until, setOffline } = await benAsks({ asks: false })
-  const { editor } = ben.record.current
-  const earlier = await desk('cem')
-  setOffline('cem', true)
-  await until(() => earlier.record.current.mayEdit)
-  earlier.type({ name: 'Acme Ltd' })
-  earlier.end('close')
-  setOffline('cem', false)
-  await pass(20_000)
-  ann.end('close')
-  await pass(1_000)
-  const cem = await load('cem')
-  const list = cem.records.observe()
-  await until(() => cem.record.current.editor?.name && list.current.get(1)?.editor?.user === 'ann', 3_000)
-  const seen = trace(cem.record, (state) => state.editor)
-  const next = await load()
-  await until(() => next.record.current.hasLock)
-  const dan = await desk('dan')
-  expect([seen, dan.record.current.editor]).toEqual([[editor], editor])
-})
+it.runIf(isThorough)(
+  'shows her to a page that opens meanwhile, which cannot take the lock for its own draft',
+  async () => {
+    const { ann, ben, desk, load, pass, until, setOffline } = await benAsks({ asks: false })
+    const { editor } = ben.record.current
+    const earlier = await desk('cem')
+    setOffline('cem', true)
+    await until(() => earlier.record.current.mayEdit)
+    earlier.type({ name: 'Acme Ltd' })
+    earlier.end('close')
+    setOffline('cem', false)
+    await pass(20_000)
+    ann.end('close')
+    await pass(1_000)
+    const cem = await load('cem')
+    const list = cem.records.observe()
+    await until(() => cem.record.current.editor?.name && list.current.get(1)?.editor?.user === 'ann', 3_000)
+    const seen = trace(cem.record, (state) => state.editor)
+    const next = await load()
+    await until(() => next.record.current.hasLock)
+    const dan = await desk('dan')
+    expect([seen, dan.record.current.editor]).toEqual([[editor], editor])
+  },
+)
 
-it('frees the record for such a page too, when the 10 s are over', async () => {
+it.runIf(isThorough)('frees the record for such a page too, when the 10 s are over', async () => {
   const { ann, desk, pass, until } = await benAsks({ asks: false })
   ann.end('close')
   await pass(5_000)
@@ -177,7 +186,7 @@ describe('the record is free at once', () => {
     await until(() => next.records.observe().current.get(1)?.editor?.user === 'ben', 500)
   })
 
-  it.each(['ann', 'ben'])('also if her page had no time for a goodbye, and %s leads', async (first) => {
+  it.each(everyNth(['ann', 'ben'], 2))('also if her page had no time for a goodbye, and %s leads', async (first) => {
     const { ann, ben, tab, until } = await benAsks({ first })
     ann.end('crash')
     ;(await tab('ann')).records.changed(1)
@@ -201,14 +210,17 @@ describe('the record is free at once', () => {
     isSteady()
   })
 
-  it.each(['discard', 'save'] as const)('after a %s in her next page, before that has the lock', async (how) => {
-    const { ann, ben, load, until } = await benAsks()
-    ann.end('close')
-    const next = await load()
-    await until(() => next.record.current.draft)
-    void next.record[how]()
-    await until(() => ben.record.current.hasLock, 2_000)
-  })
+  it.each(everyNth(['discard', 'save'] as const, 2, 1))(
+    'after a %s in her next page, before that has the lock',
+    async (how) => {
+      const { ann, ben, load, until } = await benAsks()
+      ann.end('close')
+      const next = await load()
+      await until(() => next.record.current.draft)
+      void next.record[how]()
+      await until(() => ben.record.current.hasLock, 2_000)
+    },
+  )
 
   it('when her page goes without a draft', async () => {
     const { ann, ben, until } = await benAsks()
@@ -218,14 +230,14 @@ describe('the record is free at once', () => {
     await until(() => ann.record.current.mayEdit, 1_000)
   })
 
-  it.each(['record', 'records', 'logout'] as const)('when she ends it: %s', async (how) => {
+  it.each(everyNth(['record', 'records', 'logout'] as const, 3, 2))('when she ends it: %s', async (how) => {
     const { ann, ben, until } = await benAsks({ hasLogin: how === 'logout' })
     if (how === 'logout') ann.logOut()
     else ann[how].close()
     await until(() => ben.record.current.hasLock, 1_000)
   })
 
-  it.each(['ann', 'ben'])('when the lease of her silent page has ended, and %s leads', async (first) => {
+  it.each(everyNth(['ann', 'ben'], 2))('when the lease of her silent page has ended, and %s leads', async (first) => {
     const { ann, ben, until } = await benAsks({ first })
     const view = ben.room.locks.observe(lockName)
     ann.end('crash')
@@ -235,7 +247,7 @@ describe('the record is free at once', () => {
 })
 
 describe('a form that replaces another', () => {
-  it.each(['opens first', 'closes first'])('goes on with its lock: %s', async (order) => {
+  it.each(everyNth(['opens first', 'closes first'], 2))('goes on with its lock: %s', async (order) => {
     const { ann, ben, load, pass, until, isSteady } = await benAsks()
     if (order === 'closes first') ann.record.close()
     const { record } = ann.open()

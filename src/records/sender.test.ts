@@ -1,6 +1,7 @@
 /** Drafts and saves, with a backend that others change, that fails, and whose answers get lost. */
 import { once } from 'node:events'
 import { expect, it } from 'vitest'
+import { everyNth } from '../../test/thorough.js'
 import { RecordError } from './errors.js'
 import { acme, httpError, planOffice } from './test-office.js'
 import type { Values } from './values.js'
@@ -78,7 +79,7 @@ it('merges a group by member, and never mixes two options or two lists', async (
   })
 })
 
-it.each([httpError(422, 'No such phone'), httpError(409, 'No such phone'), new Error('No such phone')])(
+it.each(everyNth([httpError(422, 'No such phone'), httpError(409, 'No such phone'), new Error('No such phone')], 3, 1))(
   'rejects a refused save, keeps the draft and does not send it again: %o',
   async (refusal) => {
     const { ann, database, pass } = await alone()

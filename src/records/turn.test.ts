@@ -1,5 +1,6 @@
 /** The lock of a record, and who sees what. */
 import { expect, it } from 'vitest'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { acme, planOffice, type TabOptions } from './test-office.js'
 
 /** Ann has typed and has the lock, which Ben sees. */
@@ -26,16 +27,19 @@ it('gives the lock at the first change, and a save passes the record on', async 
   expect([database.writes.length, ann.form.sets, ann.texts.size]).toEqual([1, 1, 0])
 })
 
-it.each(['discard', 'close', 'undo', 'closed tab', 'crash'] as const)('releases the lock after: %s', async (how) => {
-  const { ann, ben, until } = await annEdits()
-  if (how === 'discard' || how === 'close') ann.record[how]()
-  else if (how === 'undo') ann.type({ phone: '111' })
-  else ann.end(how === 'crash' ? 'crash' : 'close')
-  const seconds = Math.round((await until(() => ben.record.current.mayEdit)) / 1_000)
-  if (how !== 'crash') expect(seconds).toBe(how === 'closed tab' ? 10 : 0)
-  const isKept = how !== 'discard' && how !== 'undo'
-  expect([ann.texts.size, ann.form.values['phone']]).toEqual(isKept ? [1, '222'] : [0, '111'])
-})
+it.each(everyNth(['discard', 'close', 'undo', 'closed tab', 'crash'] as const, 4))(
+  'releases the lock after: %s',
+  async (how) => {
+    const { ann, ben, until } = await annEdits()
+    if (how === 'discard' || how === 'close') ann.record[how]()
+    else if (how === 'undo') ann.type({ phone: '111' })
+    else ann.end(how === 'crash' ? 'crash' : 'close')
+    const seconds = Math.round((await until(() => ben.record.current.mayEdit)) / 1_000)
+    if (how !== 'crash') expect(seconds).toBe(how === 'closed tab' ? 10 : 0)
+    const isKept = how !== 'discard' && how !== 'undo'
+    expect([ann.texts.size, ann.form.values['phone']]).toEqual(isKept ? [1, '222'] : [0, '111'])
+  },
+)
 
 it('lets one of two people who begin at once edit, and keeps the letter of the other', async () => {
   const { desk, until, pass } = await planOffice()
@@ -64,7 +68,7 @@ it('hands over on request, and the former holder keeps her draft', async () => {
   expect(database.values).toEqual({ ...acme, name: 'Acme Ltd', phone: '222' })
 })
 
-it.each(['decline', 'withdraw'] as const)('leaves the lock with its holder after: %s', async (how) => {
+it.each(everyNth(['decline', 'withdraw'] as const, 2))('leaves the lock with its holder after: %s', async (how) => {
   const { ann, ben, until, pass } = await annEdits()
   ben.record.ask()
   await until(() => ann.record.current.asker)
@@ -113,7 +117,7 @@ it('shows her draft in her second tab, which can edit also without takeovers', a
   expect(database.values).toEqual({ ...acme, name: 'Acme Ltd', phone: '222', credit: 5 })
 })
 
-it('takes the lock again after a reload, a tunnel and a sleep', async () => {
+it.runIf(isThorough)('takes the lock again after a reload, a tunnel and a sleep', async () => {
   const { ann, ben, desk, until, pass, setOffline } = await annEdits()
   ann.end('close')
   const next = await desk('ann')

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { everyNth } from '../../test/thorough.js'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { type ReplicateOptions, replicate } from './index.js'
 import { list, Table, words } from './test-pages.js'
 
@@ -72,7 +72,7 @@ describe('with a version', () => {
     expect([rolledBack.game.current, ben.game.outdated]).toEqual([{ score: 2 }, true])
   })
 
-  it.each(everyNth([0, 20, 40, 60, 80, 100, 120, 160], 2))(
+  it.each(everyNth([0, 20, 40, 60, 80, 100, 120, 160], 8, 2))(
     'each old action counts or is rejected, %i ms into a migration',
     async (ms) => {
       const table = new Table()
@@ -108,13 +108,19 @@ describe('with a version', () => {
     expect([ben.game.current, ben.errors]).toEqual([{ score: 4 }, []])
   })
 
-  it.each([
-    ['from version 0 to 1', () => JSON.parse('')],
-    ['must not be async', async () => ({ score: 0 })],
-    ['at most 204800 bytes', () => ({ score: 0, text: 'x'.repeat(300_000) })],
-    ['migrate returned undefined', () => undefined],
-    ['migrate tried to change', (state: Score) => Object.assign(state, { jokers: 0 })],
-  ])('a faulty migrate is named, and changes nothing: %s', async (text, migrate) => {
+  it.each(
+    everyNth(
+      [
+        ['from version 0 to 1', () => JSON.parse('')],
+        ['must not be async', async () => ({ score: 0 })],
+        ['at most 204800 bytes', () => ({ score: 0, text: 'x'.repeat(300_000) })],
+        ['migrate returned undefined', () => undefined],
+        ['migrate tried to change', (state: Score) => Object.assign(state, { jokers: 0 })],
+      ] as const,
+      5,
+      4,
+    ),
+  )('a faulty migrate is named, and changes nothing: %s', async (text, migrate) => {
     const table = new Table()
     const ada = await table.open('ada', old)
     await table.play(ada, ['goal'])
@@ -144,7 +150,7 @@ describe('with a version', () => {
     expect(players.flatMap(({ game }) => game.dropped)).toMatchObject([{ action: 'goal', reason: 'outdated' }])
   })
 
-  it('migrateAction lets the new rules judge such an action', async () => {
+  it.runIf(isThorough)('migrateAction lets the new rules judge such an action', async () => {
     const table = new Table()
     await crashAfterRace(table, old, 'goal')
     const migrateAction = vi.fn(() => 'joker')
@@ -214,15 +220,18 @@ describe('with a forgotten version', () => {
     expect([again.game.current, again.errors]).toMatchObject([{ score: 13 }, diverged])
   })
 
-  it('an action that only other rules can judge after a crash is applied, or its author is told', async () => {
-    const table = new Table()
-    await crashAfterRace(table, changed, 'joker')
-    const tab = await table.open('old', old)
-    await table.play(tab, ['goal'])
-    const ben = await table.open('ben', changed)
-    expect(ben.game.current).toEqual({ score: 7 })
-    expect(ben.game.dropped).toMatchObject([{ action: 'joker', reason: 'diverged' }])
-  })
+  it.runIf(isThorough)(
+    'an action that only other rules can judge after a crash is applied, or its author is told',
+    async () => {
+      const table = new Table()
+      await crashAfterRace(table, changed, 'joker')
+      const tab = await table.open('old', old)
+      await table.play(tab, ['goal'])
+      const ben = await table.open('ben', changed)
+      expect(ben.game.current).toEqual({ score: 7 })
+      expect(ben.game.dropped).toMatchObject([{ action: 'joker', reason: 'diverged' }])
+    },
+  )
 
   it('a changed initial is named', async () => {
     const table = new Table()

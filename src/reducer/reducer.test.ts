@@ -105,26 +105,29 @@ describe('dispatch', () => {
     expect(game.current).toEqual(['a', 'b'])
   })
 
-  it('keeps actions pending without a quorum, beyond the end of the session, and applies each once', async () => {
-    const [ada, ben, cy] = await three(sum)
-    const counts: number[] = []
-    cy.game.subscribe(() => counts.push(cy.game.pending))
-    network.partition(['cy'])
-    const calls: Promise<void>[] = []
-    for (let i = 0; i < 30; i++) {
-      calls.push(cy.game.dispatch(1))
-      await network.advance(1_000)
-    }
-    await run(ada.game.dispatch(100))
-    expect(cy.game).toMatchObject({ current: 30, confirmed: 0, pending: 30 })
-    network.heal()
-    await run(Promise.all(calls))
-    await network.settle()
-    expect([ada, ben, cy].map(({ game }) => game.current)).toEqual([130, 130, 130])
-    expect(counts.at(-1)).toBe(0)
-  })
+  it.runIf(isThorough)(
+    'keeps actions pending without a quorum, beyond the end of the session, and applies each once',
+    async () => {
+      const [ada, ben, cy] = await three(sum)
+      const counts: number[] = []
+      cy.game.subscribe(() => counts.push(cy.game.pending))
+      network.partition(['cy'])
+      const calls: Promise<void>[] = []
+      for (let i = 0; i < 30; i++) {
+        calls.push(cy.game.dispatch(1))
+        await network.advance(1_000)
+      }
+      await run(ada.game.dispatch(100))
+      expect(cy.game).toMatchObject({ current: 30, confirmed: 0, pending: 30 })
+      network.heal()
+      await run(Promise.all(calls))
+      await network.settle()
+      expect([ada, ben, cy].map(({ game }) => game.current)).toEqual([130, 130, 130])
+      expect(counts.at(-1)).toBe(0)
+    },
+  )
 
-  it.each(everyNth([0, 15, 25, 35, 45], 2, 1))(
+  it.each(everyNth([0, 15, 25, 35, 45], 5, 3))(
     '[G1] applies an action once if its page is cut off after %i ms for long',
     async (ms) => {
       const [ada, ben, cy] = await three(sum)
@@ -140,7 +143,7 @@ describe('dispatch', () => {
     },
   )
 
-  it('takes a thousand actions of one task, and large ones, in their order', async () => {
+  it.runIf(isThorough)('takes a thousand actions of one task, and large ones, in their order', async () => {
     const [, ben, cy] = await three({
       initial: [] as string[],
       reduce: (all: string[], word: string) => [...all, word.trim()],
@@ -151,7 +154,7 @@ describe('dispatch', () => {
     expect(cy.game.current).toEqual(all)
   })
 
-  it('rejects when the store is full, and goes on when there is space', async () => {
+  it.runIf(isThorough)('rejects when the store is full, and goes on when there is space', async () => {
     const { game, room } = await open('ada', list)
     await run(fillStore(room))
     await expect(run(game.dispatch('a'))).rejects.toMatchObject({
@@ -304,7 +307,7 @@ describe('checkpoints', () => {
     expect(ben.game.current).toBe(7)
   })
 
-  it('go with the other keys, and the reducer begins again', async () => {
+  it.runIf(isThorough)('go with the other keys, and the reducer begins again', async () => {
     const [ada, ben] = await three(sum)
     await oneByOne(ada.game, Array(70).fill(1))
     const keys = await run(ada.room.store.entries('reducer/game/'))

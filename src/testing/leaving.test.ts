@@ -1,6 +1,6 @@
 /** A write that was called goes on after `leave()`, and a release follows the updates of its holder. */
 import { describe, expect, it } from 'vitest'
-import { everyNth } from '../../test/thorough.js'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { type ComityError, type JoinOptions, OutcomeUnknownError, type Room, type WriteOptions } from '../index.js'
 import { replicate } from '../reducer/index.js'
 import { list, Table, words } from '../reducer/test-pages.js'
@@ -113,7 +113,8 @@ const settings = [true, false].flatMap((hasMajority) =>
 describe.each(Object.entries(writes).map(([name, write], turn) => ({ name, turn, ...write })))(
   '[S15] $name',
   ({ prepare, count, turn }) => {
-    const cases = settings.filter((one, i) => i === 14 || everyNth(settings, 29, turn).includes(one))
+    const due = isThorough ? everyNth(settings, 29, turn) : everyNth(settings, settings.length, 5 * turn)
+    const cases = settings.filter((one, i) => i === 14 || due.includes(one))
     it.each(cases)(
       'and leave() $after ms later, under $under, linger $linger, majority $hasMajority',
       async ({ hasMajority, under, linger, after }) => {
@@ -268,16 +269,19 @@ describe('[S15] a release', () => {
     expect((await table.run(Promise.all([next, ...calls])))[0]).toBe(5)
   })
 
-  it.each([1, 200])('follows %i updates without a fence that its callback has not awaited', async (count) => {
-    const { table, ann, ben } = await annAndBen()
-    let next: Promise<number> | undefined
-    const updating = ben.locks.request('doc', () => {
-      next = ann.locks.request('doc', () => stored(ann))
-      for (let i = 0; i < count; i++) void ben.store.update<number>('k', increment, { batch: false })
-    })
-    await table.run(updating)
-    expect(await table.run(next as Promise<number>)).toBe(count)
-  })
+  it.each(everyNth([1, 200], 2))(
+    'follows %i updates without a fence that its callback has not awaited',
+    async (count) => {
+      const { table, ann, ben } = await annAndBen()
+      let next: Promise<number> | undefined
+      const updating = ben.locks.request('doc', () => {
+        next = ann.locks.request('doc', () => stored(ann))
+        for (let i = 0; i < count; i++) void ben.store.update<number>('k', increment, { batch: false })
+      })
+      await table.run(updating)
+      expect(await table.run(next as Promise<number>)).toBe(count)
+    },
+  )
 
   it('by downgrade() follows them too', async () => {
     const { table, ann, ben } = await annAndBen()

@@ -1,5 +1,6 @@
 // @vitest-environment jsdom
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import { Host } from '../host/host.js'
 import { createSecret, forget, type JoinOptions, join, type Room } from '../index.js'
 import { createNetwork, type TestNetwork, type TestPage } from './index.js'
@@ -52,14 +53,14 @@ describe('settle', () => {
     expect(await a.store.get('k', { consistency: 'local' })).toMatchObject({ value: Uint8Array.of(1) })
   })
 
-  it('waits for the late voters of a larger room', async () => {
+  it.runIf(isThorough)('waits for the late voters of a larger room', async () => {
     const { rooms } = await three()
     await Promise.all([network.page().join('r'), network.page().join('r')])
     await network.settle()
     expect(rolesIn(rooms[0])).toEqual(Array(5).fill('voter'))
   })
 
-  it('sees the cut in a room that was idle', async () => {
+  it.runIf(isThorough)('sees the cut in a room that was idle', async () => {
     const { rooms } = await three()
     await network.advance(40_000)
     network.partition(['a'])
@@ -112,16 +113,19 @@ describe('settle', () => {
     })
   })
 
-  it('names the pages that keep writing, also if a write is on its way at the last look', async () => {
-    await using slow = createNetwork({ latency: 100 })
-    const [leader] = [await slow.page().join('busy'), await slow.page().join('busy')]
-    const keepWriting = async (): Promise<void> => {
-      for (let count = 0; ; count++) await leader.store.set('count', count)
-    }
-    await slow.settle()
-    keepWriting().catch(() => {})
-    await expect(slow.settle()).rejects.toThrow(/its pages keep/)
-  })
+  it.runIf(isThorough)(
+    'names the pages that keep writing, also if a write is on its way at the last look',
+    async () => {
+      await using slow = createNetwork({ latency: 100 })
+      const [leader] = [await slow.page().join('busy'), await slow.page().join('busy')]
+      const keepWriting = async (): Promise<void> => {
+        for (let count = 0; ; count++) await leader.store.set('count', count)
+      }
+      await slow.settle()
+      keepWriting().catch(() => {})
+      await expect(slow.settle()).rejects.toThrow(/its pages keep/)
+    },
+  )
 })
 
 describe('a page', () => {

@@ -1,5 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
 import { Doc } from 'yjs'
+import { isThorough } from '../../test/thorough.js'
 import { serveGuests } from '../guests/index.js'
 import type { JoinOptions, Room } from '../index.js'
 import { planTrip } from '../mailbox/test-trip.js'
@@ -136,21 +137,24 @@ describe('the doubles', () => {
     await until(() => signalingOf('ann').shown === 1, 60_000)
   })
 
-  it.each([true, false])('let a browser sleep for days at no cost (its clock counts that: %s)', async (counts) => {
-    const { network, doubles, enter, visit, until } = await trip()
-    doubles.internet.isRealistic = true
-    doubles.internet.device(doubles.idOf('ann')).countsSleep = counts
-    const ann = await enter('ann')
-    await ann.saved()
-    doubles.setAsleep('ann', true)
-    await visit('ben', ({ set }) => set('city', 'Porto'))
-    const before = doubles.world.events
-    for (const day of [1, 2]) await network.advance(day * 43_200_000)
-    expect(doubles.world.events - before).toBeLessThan(100)
-    doubles.setAsleep('ann', false)
-    const city = ann.room.store.observe('city')
-    await until(() => city.current?.value === 'Porto')
-  })
+  it.runIf(isThorough).each([true, false])(
+    'let a browser sleep for days at no cost (its clock counts that: %s)',
+    async (counts) => {
+      const { network, doubles, enter, visit, until } = await trip()
+      doubles.internet.isRealistic = true
+      doubles.internet.device(doubles.idOf('ann')).countsSleep = counts
+      const ann = await enter('ann')
+      await ann.saved()
+      doubles.setAsleep('ann', true)
+      await visit('ben', ({ set }) => set('city', 'Porto'))
+      const before = doubles.world.events
+      for (const day of [1, 2]) await network.advance(day * 43_200_000)
+      expect(doubles.world.events - before).toBeLessThan(100)
+      doubles.setAsleep('ann', false)
+      const city = ann.room.store.observe('city')
+      await until(() => city.current?.value === 'Porto')
+    },
+  )
 
   it('keep documents on a disk, until the browser loses its storage', async () => {
     const { network, doubles, open, done } = await trip()

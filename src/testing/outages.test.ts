@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { everyNth, inTurns, range } from '../../test/thorough.js'
+import { everyNth, inTurns, isThorough, range } from '../../test/thorough.js'
 import { type BarrierOptions, OutcomeUnknownError, type Room } from '../index.js'
 import { createNetwork } from './index.js'
 
@@ -37,7 +37,7 @@ describe('[S12] a value counts for its own phase', () => {
     return table
   }
 
-  it.each(everyNth([0, 15, 30, 500], 2))(
+  it.each(everyNth([0, 15, 30, 500], 4, 2))(
     'rejects a vote %i ms before 16 s of outage, in which the others finish',
     async (ms) => {
       const { network, run, ann, ben, cy, cutCy } = await poker(`finish ${ms}`)
@@ -57,7 +57,7 @@ describe('[S12] a value counts for its own phase', () => {
     },
   )
 
-  const instants = inTurns([0, 400], range(40, 0, 20), 5)
+  const instants = inTurns([0], range(40, 0, 20), 5)
   it.each(instants)('never moves a vote on when the others finish %i ms after its page is back', async (ms) => {
     const { network, run, ann, ben, cy, cutCy } = await poker('race')
     const late = vote(cy, 'cy 1')
@@ -105,19 +105,22 @@ describe('[S12] a value counts for its own phase', () => {
     expect(await run(vote(ben, 'ben 2'))).toEqual(['ann 2', 'ben 2'])
   })
 
-  it.each([{ timeout: 1_000 }, { threshold: 0.6 }])('rejects a vote that 2 s delay past %o', async (more) => {
-    const options = { ...people, ...more }
-    const { network, run, ann, ben, cy, cutCy } = await poker('short', options)
-    cutCy()
-    const late = vote(cy, 'cy 1', options)
-    const others = Promise.all([vote(ann, 'ann 1', options), vote(ben, 'ben 1', options)])
-    await network.advance(2_000)
-    await run(others)
-    network.heal()
-    expect(await run(late)).toBeInstanceOf(OutcomeUnknownError)
-    void vote(ann, 'ann 2', options)
-    expect(await run(vote(ben, 'ben 2', options))).toEqual(['ann 2', 'ben 2'])
-  })
+  it.each(everyNth([{ timeout: 1_000 }, { threshold: 0.6 }], 2))(
+    'rejects a vote that 2 s delay past %o',
+    async (more) => {
+      const options = { ...people, ...more }
+      const { network, run, ann, ben, cy, cutCy } = await poker('short', options)
+      cutCy()
+      const late = vote(cy, 'cy 1', options)
+      const others = Promise.all([vote(ann, 'ann 1', options), vote(ben, 'ben 1', options)])
+      await network.advance(2_000)
+      await run(others)
+      network.heal()
+      expect(await run(late)).toBeInstanceOf(OutcomeUnknownError)
+      void vote(ann, 'ann 2', options)
+      expect(await run(vote(ben, 'ben 2', options))).toEqual(['ann 2', 'ben 2'])
+    },
+  )
 
   describe('after a missed round', () => {
     const timed = { ...people, timeout: 5_000 }
@@ -139,27 +142,33 @@ describe('[S12] a value counts for its own phase', () => {
     }
     const allThree = (n: number) => Array(3).fill([`ann ${n}`, `ben ${n}`, `cy ${n}`])
 
-    it.each(['first', 'second'])('counts a player who votes %s, and waits for her again', async (place) => {
-      const { round, ann, ben, cy } = await table()
-      await round(1, ann, ben)
-      expect(await round(2, ...(place === 'first' ? [cy, ann] : [ann, cy]), ben)).toEqual(allThree(2))
-      for (const n of [3, 4]) expect(await round(n, ann, ben, cy)).toEqual(allThree(n))
-    })
+    it.each(everyNth(['first', 'second'], 2))(
+      'counts a player who votes %s, and waits for her again',
+      async (place) => {
+        const { round, ann, ben, cy } = await table()
+        await round(1, ann, ben)
+        expect(await round(2, ...(place === 'first' ? [cy, ann] : [ann, cy]), ben)).toEqual(allThree(2))
+        for (const n of [3, 4]) expect(await round(n, ann, ben, cy)).toEqual(allThree(n))
+      },
+    )
 
-    it.each(['counted', 'refused'])('waits for a player whose vote from a tab without a party was %s', async (end) => {
-      const { round, open, ann, ben } = await table()
-      const tab = await open('cy')
-      await round(1, ann, ben)
-      if (end === 'counted') expect(await round(2, tab, ann, ben)).toEqual(allThree(2))
-      else
-        expect((await round(2, ann, tab, tab, ben)).slice(1, 3)).toEqual([
-          expect.any(OutcomeUnknownError),
-          allThree(2)[0],
-        ])
-      expect(await round(3, ann, ben, tab)).toEqual(allThree(3))
-    })
+    it.runIf(isThorough).each(['counted', 'refused'])(
+      'waits for a player whose vote from a tab without a party was %s',
+      async (end) => {
+        const { round, open, ann, ben } = await table()
+        const tab = await open('cy')
+        await round(1, ann, ben)
+        if (end === 'counted') expect(await round(2, tab, ann, ben)).toEqual(allThree(2))
+        else
+          expect((await round(2, ann, tab, tab, ben)).slice(1, 3)).toEqual([
+            expect.any(OutcomeUnknownError),
+            allThree(2)[0],
+          ])
+        expect(await round(3, ann, ben, tab)).toEqual(allThree(3))
+      },
+    )
 
-    it('waits for a player who votes when the broken first round is tried again', async () => {
+    it.runIf(isThorough)('waits for a player who votes when the broken first round is tried again', async () => {
       const { round, ann, cy, ben } = await table()
       expect(await round(1, ann)).toMatchObject([{ name: 'BarrierBrokenError' }])
       await round(1, ann, cy)
@@ -177,7 +186,7 @@ describe('[S12] a value counts for its own phase', () => {
       expect(await round(3, ann, ben, cy)).toEqual(allThree(3))
     })
 
-    it('costs one more time-out if the player walks away again', async () => {
+    it.runIf(isThorough)('costs one more time-out if the player walks away again', async () => {
       const { network, round, ann, ben, cy } = await table()
       const view = ann.barrier('estimate', timed).observe()
       view.subscribe(() => {})
@@ -192,21 +201,24 @@ describe('[S12] a value counts for its own phase', () => {
     })
   })
 
-  it('keeps a move through two outages while its phase needs it, and leaves no party behind', async () => {
-    const { network, run, ann, cy, cutCy } = await threePeople('turn')
-    const view = ann.barrier('estimate', people).observe()
-    const move = vote(cy, 'rock')
-    for (let outages = 0; outages < 2; outages++) {
-      await network.advance(5_000)
-      cutCy()
-      await network.advance(16_000)
-      network.heal()
-    }
-    expect(await run(vote(ann, 'paper'))).toEqual(['paper', 'rock'])
-    expect(await run(move)).toEqual(['paper', 'rock'])
-    await network.settle()
-    expect(view.current.parties).toEqual([])
-  })
+  it.runIf(isThorough)(
+    'keeps a move through two outages while its phase needs it, and leaves no party behind',
+    async () => {
+      const { network, run, ann, cy, cutCy } = await threePeople('turn')
+      const view = ann.barrier('estimate', people).observe()
+      const move = vote(cy, 'rock')
+      for (let outages = 0; outages < 2; outages++) {
+        await network.advance(5_000)
+        cutCy()
+        await network.advance(16_000)
+        network.heal()
+      }
+      expect(await run(vote(ann, 'paper'))).toEqual(['paper', 'rock'])
+      expect(await run(move)).toEqual(['paper', 'rock'])
+      await network.settle()
+      expect(view.current.parties).toEqual([])
+    },
+  )
 
   it('tells a straggler that a threshold has passed its phase', async () => {
     const options = { ...people, parties: 3, threshold: 0.6 }
@@ -239,17 +251,20 @@ describe('[S12] a value counts for its own phase', () => {
     expect(await run(vote(cy, 'cy'))).toEqual(['ann', 'ben', 'cy'])
   })
 
-  it('keeps the vote of a party whose session outlasts an outage by the lease of a lock', async () => {
-    const { network, run, ann, ben, cy, cutCy } = await poker('long lease')
-    const early = vote(cy, 'cy')
-    await run(cy.locks.acquire('long', { lease: 60_000 }))
-    cutCy()
-    await network.advance(16_000)
-    network.heal()
-    await network.advance(5_000)
-    for (const room of [ann, ben]) void vote(room, room.user)
-    expect(await run(early)).toEqual(['ann', 'ben', 'cy'])
-  })
+  it.runIf(isThorough)(
+    'keeps the vote of a party whose session outlasts an outage by the lease of a lock',
+    async () => {
+      const { network, run, ann, ben, cy, cutCy } = await poker('long lease')
+      const early = vote(cy, 'cy')
+      await run(cy.locks.acquire('long', { lease: 60_000 }))
+      cutCy()
+      await network.advance(16_000)
+      network.heal()
+      await network.advance(5_000)
+      for (const room of [ann, ben]) void vote(room, room.user)
+      expect(await run(early)).toEqual(['ann', 'ben', 'cy'])
+    },
+  )
 })
 
 describe('[S13] views of the store have all earlier entries', () => {
@@ -310,7 +325,7 @@ describe('[S13] views of the store have all earlier entries', () => {
       expect(await seenAfterOutage(kind, seed), `seed ${seed}`).toEqual(['new', 'new'])
   })
 
-  it('when the grant comes in a snapshot', async () => {
+  it.runIf(isThorough)('when the grant comes in a snapshot', async () => {
     expect(await seenAfterOutage('a lock', 0, 1_500)).toEqual(['new', 'new'])
   })
 

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import { type BarrierOptions, LimitExceededError, type Room } from '../index.js'
 import { createNetwork, type TestNetwork } from './index.js'
 
@@ -182,20 +183,23 @@ describe('the values of a barrier', () => {
     expect(await slow.arrive({ value: 9 })).toMatchObject({ phase: 3, late: true, values: null })
   })
 
-  it('are refused by name if they are too large or cannot be stored, and the party can arrive again', async () => {
-    const rooms = await tabsOf('a', 'b', 'c', 'd', 'e')
-    const [last, ...others] = await Promise.all(rooms.map((room) => turn(room).join()))
-    const value = new Uint8Array(60 * 1024)
-    const waiting = others.map((party) => party.arrive({ value }))
-    await network.settle()
-    await expect(last?.arrive({ value: new Uint8Array(65_536) })).rejects.toMatchObject({ limit: 'valueBytes' })
-    await expect(last?.arrive({ value: (() => {}) as never })).rejects.toThrow(/^options.value/)
-    const refused = await last?.arrive({ value }).catch((error: unknown) => error)
-    expect(refused).toBeInstanceOf(LimitExceededError)
-    expect(refused).toMatchObject({ limit: 'phaseBytes' })
-    await last?.arrive({ value: 'small' })
-    expect((await waiting[0])?.values?.size).toBe(5)
-  })
+  it.runIf(isThorough)(
+    'are refused by name if they are too large or cannot be stored, and the party can arrive again',
+    async () => {
+      const rooms = await tabsOf('a', 'b', 'c', 'd', 'e')
+      const [last, ...others] = await Promise.all(rooms.map((room) => turn(room).join()))
+      const value = new Uint8Array(60 * 1024)
+      const waiting = others.map((party) => party.arrive({ value }))
+      await network.settle()
+      await expect(last?.arrive({ value: new Uint8Array(65_536) })).rejects.toMatchObject({ limit: 'valueBytes' })
+      await expect(last?.arrive({ value: (() => {}) as never })).rejects.toThrow(/^options.value/)
+      const refused = await last?.arrive({ value }).catch((error: unknown) => error)
+      expect(refused).toBeInstanceOf(LimitExceededError)
+      expect(refused).toMatchObject({ limit: 'phaseBytes' })
+      await last?.arrive({ value: 'small' })
+      expect((await waiting[0])?.values?.size).toBe(5)
+    },
+  )
 
   it('need not exist for a seed, which every party shares and each phase changes', async () => {
     const rooms = [await network.page().join('r'), await network.page().join('r')]

@@ -1,7 +1,7 @@
 /** The work before a deletion outlasts the page that has deleted it, and a deleted version stays deleted. */
 import { expect, it } from 'vitest'
 import { applyUpdate, Doc, XmlElement, XmlText } from 'yjs'
-import { everyNth } from '../../test/thorough.js'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { forget } from '../index.js'
 import { MailboxError, observeSaving } from '../mailbox/index.js'
 import { decodeValue } from '../shared/value.js'
@@ -40,60 +40,69 @@ const empty = ({ text }: Person): void => text.delete(0, text.length)
 /** The ms from the deletion to the page's end. The page stores, seals and uploads in that time. */
 const instants = [0, 1_500, ...Array.from({ length: 30 }, (_, i) => 5 + i * 10), 600, 1_000, 2_500, 5_500]
 
-it.each(everyNth(instants, 18).concat(1_500))('she empties a new room, and reloads %i ms later', async (ms) => {
-  const office = await planOffice()
-  const ann = await office.enter('ann')
-  await write(office, ann)
-  empty(ann)
-  await office.network.advance(ms)
-  ann.page.close()
-  const again = await office.enter('ann')
-  await again.saved()
-  await again.crash()
-  expect([await isFiled(office, await office.enter('ben'), lastWords), office.errors]).toEqual([true, []])
-})
+it.each(everyNth(instants, isThorough ? 18 : 36).concat(1_500))(
+  'she empties a new room, and reloads %i ms later',
+  async (ms) => {
+    const office = await planOffice()
+    const ann = await office.enter('ann')
+    await write(office, ann)
+    empty(ann)
+    await office.network.advance(ms)
+    ann.page.close()
+    const again = await office.enter('ann')
+    await again.saved()
+    await again.crash()
+    expect([await isFiled(office, await office.enter('ben'), lastWords), office.errors]).toEqual([true, []])
+  },
+)
 
-it.each(['text', 'key', 'variable'])('the server has the version when the emptied %s is "saved"', async (kind) => {
-  const office = await planOffice()
-  const { enter, network, done, doubles } = office
-  const [ann, ben] = [await enter('ann'), await enter('ben')]
-  await ann.set('day', 'Monday')
-  await network.advance(minute)
-  const put = (words: string): unknown => {
-    if (kind === 'key') return done(ann.room.store.set('note', words))
-    if (kind === 'variable') return done(ann.room.variable('note').set(words))
-    return words ? ann.text.insert(0, words) : empty(ann)
-  }
-  await put(lastWords)
-  await network.advance(100)
-  // A version takes more requests than a copy of the room.
-  doubles.mailbox.delay = () => 400
-  await put('')
-  await ann.saved()
-  await Promise.all([ann.crash(), ben.page.crash()])
-  expect(await isFiled(office, await enter('cat'), lastWords)).toBe(true)
-})
+it.each(everyNth(['text', 'key', 'variable'], 3))(
+  'the server has the version when the emptied %s is "saved"',
+  async (kind) => {
+    const office = await planOffice()
+    const { enter, network, done, doubles } = office
+    const [ann, ben] = [await enter('ann'), await enter('ben')]
+    await ann.set('day', 'Monday')
+    await network.advance(minute)
+    const put = (words: string): unknown => {
+      if (kind === 'key') return done(ann.room.store.set('note', words))
+      if (kind === 'variable') return done(ann.room.variable('note').set(words))
+      return words ? ann.text.insert(0, words) : empty(ann)
+    }
+    await put(lastWords)
+    await network.advance(100)
+    // A version takes more requests than a copy of the room.
+    doubles.mailbox.delay = () => 400
+    await put('')
+    await ann.saved()
+    await Promise.all([ann.crash(), ben.page.crash()])
+    expect(await isFiled(office, await enter('cat'), lastWords)).toBe(true)
+  },
+)
 
-it.each(everyNth(instants, 18, 2))('she writes offline, empties that, and closes %i ms later', async (ms) => {
-  const office = await planOffice()
-  const { enter, network } = office
-  const ann = await enter('ann')
-  await ann.set('day', 'Monday')
-  await network.advance(minute)
-  network.goOffline('ann')
-  await network.advance(minute)
-  await write(office, ann)
-  empty(ann)
-  await network.advance(ms)
-  ann.page.close()
-  await network.advance(minute)
-  network.goOnline('ann')
-  const again = await enter('ann')
-  await again.saved()
-  await again.crash()
-  const ben = await enter('ben')
-  expect([await isFiled(office, ben, lastWords), office.errors]).toEqual([true, []])
-})
+it.each(everyNth(instants, isThorough ? 18 : 36, 2))(
+  'she writes offline, empties that, and closes %i ms later',
+  async (ms) => {
+    const office = await planOffice()
+    const { enter, network } = office
+    const ann = await enter('ann')
+    await ann.set('day', 'Monday')
+    await network.advance(minute)
+    network.goOffline('ann')
+    await network.advance(minute)
+    await write(office, ann)
+    empty(ann)
+    await network.advance(ms)
+    ann.page.close()
+    await network.advance(minute)
+    network.goOnline('ann')
+    const again = await enter('ann')
+    await again.saved()
+    await again.crash()
+    const ben = await enter('ben')
+    expect([await isFiled(office, ben, lastWords), office.errors]).toEqual([true, []])
+  },
+)
 
 it('offline the deletion is "local", and a smaller second one is kept too, also by a page that opened offline', async () => {
   const office = await planOffice()
@@ -118,54 +127,60 @@ it('offline the deletion is "local", and a smaller second one is kept too, also 
   for (const words of ['A long draft', lastWords]) expect(await isFiled(office, again, words)).toBe(true)
 })
 
-it.each(['refuses', 'never answers'])('a deletion is saved though the box of versions %s', async (how) => {
-  const storage = new LimitedStorage()
-  const office = await planOffice(storage)
-  const ann = await office.enter('ann')
-  await write(office, ann)
-  await ann.saved()
-  const [roomBox] = storage.boxes.keys()
-  const put = storage.put.bind(storage)
-  if (how === 'refuses') storage.limits.roomBoxes = 1
-  else storage.put = (box, ...more) => (box === roomBox ? put(box, ...more) : new Promise(() => {}))
-  empty(ann)
-  await office.network.advance(0)
-  expect(await ann.saved()).toBeLessThan(how === 'refuses' ? 3_000 : 13_000)
-  await ann.crash()
-  Object.assign(storage, { put }).limits.roomBoxes = 2
-  expect(await isFiled(office, await office.enter('ann'), lastWords)).toBe(true)
-})
-
-it.each(['text', 'fragment', 'key', 'variable'])('an emptied %s of two letters is restored', async (kind) => {
-  const { enter, network, done } = await planOffice()
-  const ann = await enter('ann')
-  const [paragraph, inside] = [new XmlElement('paragraph'), new XmlText()]
-  paragraph.insert(0, [inside])
-  if (kind === 'fragment') ann.text.doc?.getXmlFragment('body').push([paragraph])
-  const text = kind === 'text' ? ann.text : inside
-  async function set(value: string): Promise<void> {
-    if (kind === 'key') await ann.set('note', value)
-    else if (kind === 'variable') await done(ann.room.variable<string>('note').set(value))
-    else {
-      text.delete(0, text.length)
-      text.insert(0, value)
-    }
+it.each(everyNth(['refuses', 'never answers'], 2, 1))(
+  'a deletion is saved though the box of versions %s',
+  async (how) => {
+    const storage = new LimitedStorage()
+    const office = await planOffice(storage)
+    const ann = await office.enter('ann')
+    await write(office, ann)
     await ann.saved()
-  }
-  // The note is far less than a fifth of this room.
-  await ann.set('title', 'What we have to buy for the trip to the mountains in May')
-  await set('A')
-  await done(ann.versions.save())
-  await set('Go')
-  await set('')
-  await ann.crash()
+    const [roomBox] = storage.boxes.keys()
+    const put = storage.put.bind(storage)
+    if (how === 'refuses') storage.limits.roomBoxes = 1
+    else storage.put = (box, ...more) => (box === roomBox ? put(box, ...more) : new Promise(() => {}))
+    empty(ann)
+    await office.network.advance(0)
+    expect(await ann.saved()).toBeLessThan(how === 'refuses' ? 3_000 : 13_000)
+    await ann.crash()
+    Object.assign(storage, { put }).limits.roomBoxes = 2
+    expect(await isFiled(office, await office.enter('ann'), lastWords)).toBe(true)
+  },
+)
 
-  const ben = await enter('ben')
-  await network.advance(5_000)
-  await ben.restore((await ben.list())[1]?.id ?? '')
-  const { keys, variables, text: plain } = await ben.content()
-  expect(JSON.stringify([keys, variables, plain, ben.text.doc?.getXmlFragment('body').toString()])).toContain('Go')
-})
+it.each(everyNth(['text', 'fragment', 'key', 'variable'], 4, 1))(
+  'an emptied %s of two letters is restored',
+  async (kind) => {
+    const { enter, network, done } = await planOffice()
+    const ann = await enter('ann')
+    const [paragraph, inside] = [new XmlElement('paragraph'), new XmlText()]
+    paragraph.insert(0, [inside])
+    if (kind === 'fragment') ann.text.doc?.getXmlFragment('body').push([paragraph])
+    const text = kind === 'text' ? ann.text : inside
+    async function set(value: string): Promise<void> {
+      if (kind === 'key') await ann.set('note', value)
+      else if (kind === 'variable') await done(ann.room.variable<string>('note').set(value))
+      else {
+        text.delete(0, text.length)
+        text.insert(0, value)
+      }
+      await ann.saved()
+    }
+    // The note is far less than a fifth of this room.
+    await ann.set('title', 'What we have to buy for the trip to the mountains in May')
+    await set('A')
+    await done(ann.versions.save())
+    await set('Go')
+    await set('')
+    await ann.crash()
+
+    const ben = await enter('ben')
+    await network.advance(5_000)
+    await ben.restore((await ben.list())[1]?.id ?? '')
+    const { keys, variables, text: plain } = await ben.content()
+    expect(JSON.stringify([keys, variables, plain, ben.text.doc?.getXmlFragment('body').toString()])).toContain('Go')
+  },
+)
 
 it('in a tiny room the version that is marked as before a deletion has the deleted words', async () => {
   const office = await planOffice()
@@ -180,7 +195,7 @@ it('in a tiny room the version that is marked as before a deletion has the delet
   expect(exports.map(textOf)).toEqual(['Milk, eggs, tea'])
 })
 
-it('a person who deletes paragraph after paragraph causes few versions', async () => {
+it.runIf(isThorough)('a person who deletes paragraph after paragraph causes few versions', async () => {
   const office = await planOffice()
   const ann = await office.enter('ann')
   ann.text.insert(0, 'word '.repeat(4_000))
@@ -201,15 +216,18 @@ async function erase({ done }: Office, ann: Person): Promise<void> {
   await done(ann.versions.delete((await ann.list()).map(({ id }) => id)))
 }
 
-it("a colleague's open page does not file a password that she has deleted with its versions", async () => {
-  const office = await planOffice()
-  const [ann] = [await office.enter('ann'), await office.enter('ben')]
-  ann.text.insert(0, password)
-  await office.network.advance(10_000)
-  await erase(office, ann)
-  await office.network.advance(10 * minute)
-  expect(await isFiled(office, ann, 'hunter2')).toBe(false)
-})
+it.runIf(isThorough)(
+  "a colleague's open page does not file a password that she has deleted with its versions",
+  async () => {
+    const office = await planOffice()
+    const [ann] = [await office.enter('ann'), await office.enter('ben')]
+    ann.text.insert(0, password)
+    await office.network.advance(10_000)
+    await erase(office, ann)
+    await office.network.advance(10 * minute)
+    expect(await isFiled(office, ann, 'hunter2')).toBe(false)
+  },
+)
 
 it('nor does a page that has found the password at its start, and could not file then', async () => {
   const storage = new LimitedStorage()

@@ -43,7 +43,7 @@ it('two people restore at once, and the text is there once', async () => {
 /** Ms after its start. A restore takes about 400 in this network. */
 const instants = Array.from({ length: 40 }, (_, i) => i * 10)
 
-it.each(everyNth(instants, 16, 4))(
+it.each(isThorough ? everyNth(instants, 16, 4) : [200])(
   'a restore is cut off after %i ms and repeated: the text is there once',
   async (ms) => {
     const { makeMistake, enter, network } = await planOffice()
@@ -62,7 +62,7 @@ it.each(everyNth(instants, 16, 4))(
   },
 )
 
-it('edits of a restore that only one disk has count once when that browser returns', async () => {
+it.runIf(isThorough)('edits of a restore that only one disk has count once when that browser returns', async () => {
   const { makeMistake, enter, network, until } = await planOffice()
   const { ann, id } = await makeMistake()
   ann.text.observe(() => network.goOffline('ann'))
@@ -130,7 +130,7 @@ it.runIf(isThorough)(
   },
 )
 
-it.each(['before', 'after'])('all returns with 40 idle days %s the mistake', async (when) => {
+it.each(everyNth(['before', 'after'], 2, 1))('all returns with 40 idle days %s the mistake', async (when) => {
   const { enter, passDays, network } = await planOffice()
   const ann = await enter('ann')
   await ann.replace(good)
@@ -201,7 +201,7 @@ it('text that was deleted on purpose is in no version once its versions are dele
   expect([...doubles.mailbox.boxes.values()].at(-1)?.size).toBe(2)
 })
 
-it('work gives a version every two minutes, and a visit without work gives none', async () => {
+it.runIf(isThorough)('work gives a version every two minutes, and a visit without work gives none', async () => {
   const { enter, network } = await planOffice()
   const ann = await enter('ann')
   for (let i = 0; i < 30; i++) {

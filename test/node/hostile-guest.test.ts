@@ -312,7 +312,7 @@ async function readBack(link: Link, name = 'notes'): Promise<unknown> {
 describe.for(everyNth(['relay', 'direct'] as const, 2))('[U1] on the %s path', (path) => {
   it("each message of the room's wire and of a member ends the link", async () => {
     const eve = eveWith(hall.tickets.author)
-    const cases = [...(await wireFrames()), ...(await messagesOf({ ...memberMessages, ...answers, hello }))]
+    const cases = [...everyNth(await wireFrames(), 3), ...(await messagesOf({ ...memberMessages, ...answers, hello }))]
 
     expect(
       await survivors(
@@ -329,7 +329,7 @@ describe.for(everyNth(['relay', 'direct'] as const, 2))('[U1] on the %s path', (
       type,
       { type, name: type === 'open' ? 'text' : 'notes', vector: Uint8Array.of(0) },
     ])
-    const others = path === 'relay' ? await wireFrames() : (await wireFrames()).slice(0, 3)
+    const others = path === 'relay' ? everyNth(await wireFrames(), 3, 1) : (await wireFrames()).slice(0, 3)
     const cases = [...asking, ...(await messagesOf({ ...guestMessages, ...memberMessages })), ...others]
 
     // A new user waits for its welcome until the store has its use of the ticket.
@@ -580,7 +580,7 @@ it('[U13] a guest that floods its data channel loses only that link', async () =
     'another channel': ['lost', (link) => hall.natives.get(link.direct)?.connection.createDataChannel('more')],
   }
 
-  for (const [name, [reason, act]] of Object.entries(floods)) {
+  for (const [name, [reason, act]] of everyNth(Object.entries(floods), 3)) {
     const link = await eve.visit('direct')
     act(link)
     await until(() => link.ended !== null)

@@ -4,6 +4,7 @@ import { observeSaving } from '../../src/mailbox/index.js'
 import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
 import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import { abroad, allInOne, night, ready, set, storeOf, visit } from '../scenario/apart.js'
+import { everyNth } from '../thorough.js'
 import { formPage, typeInto } from './form-page.js'
 import {
   blankPage,
@@ -185,40 +186,47 @@ it('opens the room first and registers the service worker once it is ready, also
   expect([room.status, story.logged]).toEqual(['ready', [[failure]]])
 })
 
-it.each([false, true])('a plan stays checked out through a journey (taken over: %s)', async (isTakenOver) => {
-  const { network, enter, done, until } = await planWitnessedTrip()
-  type Calls = { checkOut(mayTakeOver?: boolean): Promise<boolean>; checkIn(): Promise<boolean> }
-  async function open(name: string) {
-    const [person, input] = [await enter(name), { readOnly: false }]
-    const given = { room: person.room, input }
-    return { ...person, input, ...(await evaluate<Calls>(blockOf(manual, 'checkOut'), given, '{ checkOut, checkIn }')) }
-  }
-  const [home, ben] = [await open('ann'), await open('ben')]
-  expect(await done(Promise.all([home.checkOut(), network.advance(100).then(() => ben.checkOut())]))).toEqual([
-    true,
-    false,
-  ])
-  await home.saved()
-  network.goOffline('ann')
-  await home.crash()
-  await network.advance(60_000)
-  const ann = await open('ann')
-  await until(() => !ann.input.readOnly)
-  await ann.set('plan/text', 'of Ann')
-  expect([await done(ben.checkOut()), ben.input.readOnly]).toEqual([false, true])
-  if (isTakenOver) {
-    expect(await done(ben.checkOut(true))).toBe(true)
-    await ben.set('plan/text', 'of Ben')
-  }
-  const checkedIn = ann.checkIn()
-  network.goOnline('ann')
-  expect(await done(checkedIn)).toBe(!isTakenOver)
-  await until(() => ann.input.readOnly)
-  expect(await done(ben.checkOut())).toBe(true)
-  expect([(await ben.store())['plan/text'], ann.room.unmerged.current.map(({ value }) => value)]).toEqual(
-    isTakenOver ? ['of Ben', ['of Ann']] : ['of Ann', []],
-  )
-})
+it.each(everyNth([false, true], 2, 1))(
+  'a plan stays checked out through a journey (taken over: %s)',
+  async (isTakenOver) => {
+    const { network, enter, done, until } = await planWitnessedTrip()
+    type Calls = { checkOut(mayTakeOver?: boolean): Promise<boolean>; checkIn(): Promise<boolean> }
+    async function open(name: string) {
+      const [person, input] = [await enter(name), { readOnly: false }]
+      const given = { room: person.room, input }
+      return {
+        ...person,
+        input,
+        ...(await evaluate<Calls>(blockOf(manual, 'checkOut'), given, '{ checkOut, checkIn }')),
+      }
+    }
+    const [home, ben] = [await open('ann'), await open('ben')]
+    expect(await done(Promise.all([home.checkOut(), network.advance(100).then(() => ben.checkOut())]))).toEqual([
+      true,
+      false,
+    ])
+    await home.saved()
+    network.goOffline('ann')
+    await home.crash()
+    await network.advance(60_000)
+    const ann = await open('ann')
+    await until(() => !ann.input.readOnly)
+    await ann.set('plan/text', 'of Ann')
+    expect([await done(ben.checkOut()), ben.input.readOnly]).toEqual([false, true])
+    if (isTakenOver) {
+      expect(await done(ben.checkOut(true))).toBe(true)
+      await ben.set('plan/text', 'of Ben')
+    }
+    const checkedIn = ann.checkIn()
+    network.goOnline('ann')
+    expect(await done(checkedIn)).toBe(!isTakenOver)
+    await until(() => ann.input.readOnly)
+    expect(await done(ben.checkOut())).toBe(true)
+    expect([(await ben.store())['plan/text'], ann.room.unmerged.current.map(({ value }) => value)]).toEqual(
+      isTakenOver ? ['of Ben', ['of Ann']] : ['of Ann', []],
+    )
+  },
+)
 
 itRunsEveryBlock(manual, {
   logOut: 'needs a mailbox: logout.test.ts runs it',

@@ -4,7 +4,7 @@ import { mailbox } from '../../src/mailbox/index.js'
 import { type Replicated, replicate } from '../../src/reducer/index.js'
 import type { TestNetwork } from '../../src/testing/index.js'
 import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
-import { everyNth } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { blankPage, blockOf, evaluate, guideOptions, guideRoom, itRunsEveryBlock, loggedErrors } from './harness.js'
 import { nimProgram } from './nim.js'
 
@@ -61,26 +61,29 @@ it('the lobby seats each person once, a third one watches, and the game outlives
   expect([cy.board(), cy.buttons()]).toEqual(['Ben has won.', ['New game']])
 })
 
-it('no button takes the place of another, so the second half of a double tap does nothing', async () => {
-  await using network = createRepeatingNetwork()
-  const [ada, ben] = [await nim(network, 'Ada'), await nim(network, 'Ben')]
-  for (const { press } of [ada, ben]) await press('Sit down')
-  async function doubleTap({ inPlaces }: typeof ada, text: string): Promise<void> {
-    const place = inPlaces().findIndex(({ textContent }) => textContent === text)
-    for (const _ of [1, 2]) {
-      inPlaces()[place]?.click()
-      await network.advance(400)
+it.runIf(isThorough)(
+  'no button takes the place of another, so the second half of a double tap does nothing',
+  async () => {
+    await using network = createRepeatingNetwork()
+    const [ada, ben] = [await nim(network, 'Ada'), await nim(network, 'Ben')]
+    for (const { press } of [ada, ben]) await press('Sit down')
+    async function doubleTap({ inPlaces }: typeof ada, text: string): Promise<void> {
+      const place = inPlaces().findIndex(({ textContent }) => textContent === text)
+      for (const _ of [1, 2]) {
+        inPlaces()[place]?.click()
+        await network.advance(400)
+      }
     }
-  }
-  await doubleTap(ada, 'Start')
-  expect(ben.board()).toBe('21 sticks. Ada moves.')
-  for (const { press } of [ada, ben, ada, ben, ada, ben]) await press('Take 3')
-  await ada.press('Take 2')
-  await doubleTap(ben, 'Take 1')
-  expect(ada.board()).toBe('Ben has won.')
-})
+    await doubleTap(ada, 'Start')
+    expect(ben.board()).toBe('21 sticks. Ada moves.')
+    for (const { press } of [ada, ben, ada, ben, ada, ben]) await press('Take 3')
+    await ada.press('Take 2')
+    await doubleTap(ben, 'Take 1')
+    expect(ada.board()).toBe('Ben has won.')
+  },
+)
 
-it('the others play a new game without a player who has gone', async () => {
+it.runIf(isThorough)('the others play a new game without a player who has gone', async () => {
   await using network = createRepeatingNetwork()
   const [{ ada, ben }, cy] = [await begunNim(network), await nim(network, 'Cy')]
   ada.tab.close()
@@ -115,7 +118,7 @@ it.each(everyNth([false, true], 2, 1))(
   },
 )
 
-it("a click on a waking laptop's old board counts in no later turn", async () => {
+it.runIf(isThorough)("a click on a waking laptop's old board counts in no later turn", async () => {
   await using network = createRepeatingNetwork()
   const { ada, ben } = await begunNim(network)
   const laptop = await nim(network, 'Ada', 'laptop')
@@ -165,29 +168,32 @@ describe('a game with three days for a move', () => {
     expect(ada.game.confirmed.winner).toBe('Ada')
   })
 
-  it.each([false, true])('judges a move that was made offline in time (claimed first: %s)', async (isClaimed) => {
-    await using network = createRepeatingNetwork()
-    let today = 0
-    const [ada, ben] = [await visit(network, 'Ada', () => today), await visit(network, 'Ben', () => today)]
-    await ada.send('move')
-    await network.settle()
-    network.goOffline('Ben')
-    await network.advance(10_000)
-    today = 1
-    const move = ben.send('move').then(
-      () => 'counted',
-      ({ cause }) => cause.message,
-    )
-    today = 5
-    if (isClaimed) await ada.send('claim')
-    network.goOnline('Ben')
-    await network.advance(20_000)
-    expect([await move, ada.game.confirmed]).toEqual(
-      isClaimed
-        ? ['That turn is over', { turn: 1, dueAt: 3 * day, winner: 'Ada' }]
-        : ['counted', { turn: 2, dueAt: 8 * day, winner: null }],
-    )
-  })
+  it.each(everyNth([false, true], 2))(
+    'judges a move that was made offline in time (claimed first: %s)',
+    async (isClaimed) => {
+      await using network = createRepeatingNetwork()
+      let today = 0
+      const [ada, ben] = [await visit(network, 'Ada', () => today), await visit(network, 'Ben', () => today)]
+      await ada.send('move')
+      await network.settle()
+      network.goOffline('Ben')
+      await network.advance(10_000)
+      today = 1
+      const move = ben.send('move').then(
+        () => 'counted',
+        ({ cause }) => cause.message,
+      )
+      today = 5
+      if (isClaimed) await ada.send('claim')
+      network.goOnline('Ben')
+      await network.advance(20_000)
+      expect([await move, ada.game.confirmed]).toEqual(
+        isClaimed
+          ? ['That turn is over', { turn: 1, dueAt: 3 * day, winner: 'Ada' }]
+          : ['counted', { turn: 2, dueAt: 8 * day, winner: null }],
+      )
+    },
+  )
 })
 
 const secret = await createSecret('party')
@@ -236,7 +242,7 @@ it.each(everyNth([true, false], 2))(
   },
 )
 
-it('the answer of a phone without a network waits, and counts when the phone is back', async () => {
+it.runIf(isThorough)('the answer of a phone without a network waits, and counts when the phone is back', async () => {
   await using network = createRepeatingNetwork()
   const [ada, ben, cy] = [await party(network, 'Ada'), await party(network, 'Ben'), await party(network, 'Cy')]
   await network.advance(3_000)
@@ -253,33 +259,36 @@ it('the answer of a phone without a network waits, and counts when the phone is 
   expect([settled.mock.calls.length, cy.showError.mock.calls]).toEqual([1, []])
 })
 
-it('without a mailbox, a phone that plays on alone keeps its points through a deploy and a merge, and the others keep their round', async () => {
-  await using network = createRepeatingNetwork()
-  const open = (user: string, isDeployed = false) => party(network, user, { isDeployed, hasMailbox: false })
-  const [ada, ben, cy] = [await open('Ada'), await open('Ben'), await open('Cy')]
-  await network.settle()
-  network.partition(['Cy'])
-  await network.advance(7_000)
-  for (const text of ['one', 'two', 'three']) {
-    await cy.answer(text)
-    await network.advance(1_000)
-  }
-  const { round, answers } = cy.state()
-  for (const { tab } of [cy, ben, ada]) {
-    tab.close()
-    await network.advance(1_000)
-  }
-  const again = [await open('Ada', true), await open('Ben', true)]
-  await again[0]?.answer('new')
-  network.heal()
-  again.push(await open('Cy', true))
-  await network.advance(8_000)
-  expect([round, answers[1].Cy[1]]).toEqual([3, expect.toSatisfy((points: number) => points > 900)])
-  for (const { state } of again) {
-    expect(state()).toMatchObject({ round: 0, answers })
-    expect(state().answers[0].Ada[1]).toBeGreaterThan(1_000)
-  }
-})
+it.runIf(isThorough)(
+  'without a mailbox, a phone that plays on alone keeps its points through a deploy and a merge, and the others keep their round',
+  async () => {
+    await using network = createRepeatingNetwork()
+    const open = (user: string, isDeployed = false) => party(network, user, { isDeployed, hasMailbox: false })
+    const [ada, ben, cy] = [await open('Ada'), await open('Ben'), await open('Cy')]
+    await network.settle()
+    network.partition(['Cy'])
+    await network.advance(7_000)
+    for (const text of ['one', 'two', 'three']) {
+      await cy.answer(text)
+      await network.advance(1_000)
+    }
+    const { round, answers } = cy.state()
+    for (const { tab } of [cy, ben, ada]) {
+      tab.close()
+      await network.advance(1_000)
+    }
+    const again = [await open('Ada', true), await open('Ben', true)]
+    await again[0]?.answer('new')
+    network.heal()
+    again.push(await open('Cy', true))
+    await network.advance(8_000)
+    expect([round, answers[1].Cy[1]]).toEqual([3, expect.toSatisfy((points: number) => points > 900)])
+    for (const { state } of again) {
+      expect(state()).toMatchObject({ round: 0, answers })
+      expect(state().answers[0].Ada[1]).toBeGreaterThan(1_000)
+    }
+  },
+)
 
 itRunsEveryBlock(page)
 itRunsEveryBlock(reference)

@@ -3,7 +3,7 @@ import type { Lock } from '../../src/index.js'
 import { StaleFenceError } from '../../src/index.js'
 import { startOffice } from '../../src/keeper/test-serving.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { endings, Work } from './endings.js'
 import { blankPage, blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 import { outage, takeTurnsThroughOutage, waiterOutages } from './outages.js'
@@ -20,7 +20,7 @@ describe.each([
   { quote: 'steal: true', callback: 'edit', holds: ['paragraph-3'] },
   { quote: 'lockDelay', callback: 'write', holds: ['report'] },
 ])('the block with $quote', ({ quote, callback, holds }) => {
-  it.each(endings)('holds its locks during the work, and none after %s', async (ending) => {
+  it.each(everyNth(endings, 4, 1))('holds its locks during the work, and none after %s', async (ending) => {
     const { story, a, b } = await threeTabs(quote + ending)
     const work = new Work()
     const started = story.start(a, block(quote), { read: nothing, [callback]: work.run })
@@ -141,7 +141,7 @@ describe('taking over', () => {
     return { story, ann, ben, cy, dan, start, ofAnn, finalText }
   }
 
-  it.each(isThorough ? [0, 1, 2, 3, 5, 8, 12, 20, 30, 50, 80, 120, 200] : [1, 30])(
+  it.each(isThorough ? [0, 1, 2, 3, 5, 8, 12, 20, 30, 50, 80, 120, 200] : [30])(
     'Ann saves and Ben is next, if his network fails for 2 s after %i ms',
     async (after) => {
       const { story, ann, ben, cy, dan, start, finalText } = await office(`over ${after}`)
@@ -165,10 +165,15 @@ describe('taking over', () => {
     },
   )
 
-  it.each([
-    [7_000, 'Ann Ben Cy '],
-    [20_000, 'Ben Cy '],
-  ])('Ben is next if Ann is frozen for %i ms', async (ms, text) => {
+  it.each(
+    everyNth(
+      [
+        [7_000, 'Ann Ben Cy '],
+        [20_000, 'Ben Cy '],
+      ] as const,
+      2,
+    ),
+  )('Ben is next if Ann is frozen for %i ms', async (ms, text) => {
     const { story, ann, ben, start, ofAnn, finalText } = await office(`frozen ${ms}`)
     ann.freeze(ms)
     start(ben, 'Ben', 'takeOver')
@@ -177,7 +182,7 @@ describe('taking over', () => {
     expect(ofAnn.error === undefined).toBe(text.includes('Ann'))
   })
 
-  it.each(isThorough ? [0, 10, 20, 40, 60, 80, 100, 130, 160, 200, 300] : [0, 130])(
+  it.each(isThorough ? [0, 10, 20, 40, 60, 80, 100, 130, 160, 200, 300] : [0])(
     'Ben and Dan take over %i ms apart, and both save before Cy',
     async (apart) => {
       const { story, ben, dan, start, finalText } = await office(`both ${apart}`)
@@ -189,7 +194,7 @@ describe('taking over', () => {
   )
 
   describe.each(['takeOver', 'waitForTurn'])('%s of a free lock', (call) => {
-    it.each(endings)('holds it beyond the grace period, and nothing after %s', async (ending) => {
+    it.each(everyNth(endings, 4, 3))('holds it beyond the grace period, and nothing after %s', async (ending) => {
       const { story, a, b } = await threeTabs(call + ending)
       const work = new Work()
       const edit = () => work.run().then(() => 'text')
@@ -220,14 +225,17 @@ describe('a variable under a lock', () => {
   `
   const inTurn = { at: 'a variable under a lock', text, extension: 'ts' } as const
 
-  it.each(waiterOutages)('has the last item for a waiter that was offline for $ms ms, seed $seed', async (plan) => {
-    const story = new RecipeStory(`variable ${plan.seed}`, { registrar: true })
-    const add = async (tab: SimTab, item: string) => {
-      await story.settle(tab.page.room.variable('list').loaded)
-      return () => story.start(tab, inTurn, { item }, 'list.current')
-    }
-    expect(await takeTurnsThroughOutage(story, 'list', plan, add)).toEqual(['Ben', 'Cy'])
-  })
+  it.each(isThorough ? waiterOutages : waiterOutages.slice(-1))(
+    'has the last item for a waiter that was offline for $ms ms, seed $seed',
+    async (plan) => {
+      const story = new RecipeStory(`variable ${plan.seed}`, { registrar: true })
+      const add = async (tab: SimTab, item: string) => {
+        await story.settle(tab.page.room.variable('list').loaded)
+        return () => story.start(tab, inTurn, { item }, 'list.current')
+      }
+      expect(await takeTurnsThroughOutage(story, 'list', plan, add)).toEqual(['Ben', 'Cy'])
+    },
+  )
 
   it('goes on after a reload of all pages', async () => {
     const { story, a, b, c } = await threeTabs('marks')
@@ -236,7 +244,7 @@ describe('a variable under a lock', () => {
     expect(await story.run(b, inTurn, { item: 'second' }, 'list.current')).toEqual(['first', 'second'])
   })
 
-  it('rejects if the mark does not come, and changes nothing when it comes later', async () => {
+  it.runIf(isThorough)('rejects if the mark does not come, and changes nothing when it comes later', async () => {
     const { story, a, b } = await threeTabs('no mark')
     await story.settle(a.page.room.store.set('list/turn', 7))
     await expect(story.run(b, inTurn, { item: 'late' })).rejects.toMatchObject({ reason: 'expired' })

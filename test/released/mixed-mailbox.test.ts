@@ -123,7 +123,7 @@ describe.each([previousRelease].filter(isInHistory))("pages of %s and today's", 
     },
   )
 
-  for (const first of ['older', 'newer'])
+  for (const first of everyNth(['older', 'newer'], 2))
     it(`[X11] send changes that rest on each other's, after the ${first} page has sent the base`, async () => {
       const [one, other] = await codes(first)
       const { enter, done, stage } = openRoom(`changes ${first}`)
@@ -159,7 +159,7 @@ describe.each([previousRelease].filter(isInHistory))("pages of %s and today's", 
     expect(ofOlder - ofToday).toBeLessThan(100)
   })
 
-  it.each(['older', 'newer'])(
+  it.each(everyNth(['older', 'newer'], 2))(
     '[X4] are online together, with the %s page first, and leave all in the box',
     async (first) => {
       const [one, other] = await codes(first)
@@ -177,26 +177,29 @@ describe.each([previousRelease].filter(isInHistory))("pages of %s and today's", 
     },
   )
 
-  it.each(['older', 'newer'])('[S1][R2] return beside the %s page, which has worked meanwhile', async (first) => {
-    const [one, other] = await codes(first)
-    const { enter } = openRoom(`return ${first}`)
-    const ben = await enter(one, 'ben')
-    const words: string[] = []
-    for (const [his, hers] of [
-      ['a', 'b'],
-      ['c', 'd'],
-      ['e', 'f'],
-    ] as const) {
-      await ben.add(his)
-      const ann = await enter(other, 'ann')
-      expect(await ann.add(hers)).toBe(words.push(his, hers))
-      for (const page of [ann, ben]) await page.expectToHave(words)
-      ann.kill()
-    }
-  })
+  it.each(everyNth(['older', 'newer'], 2, 1))(
+    '[S1][R2] return beside the %s page, which has worked meanwhile',
+    async (first) => {
+      const [one, other] = await codes(first)
+      const { enter } = openRoom(`return ${first}`)
+      const ben = await enter(one, 'ben')
+      const words: string[] = []
+      for (const [his, hers] of [
+        ['a', 'b'],
+        ['c', 'd'],
+        ['e', 'f'],
+      ] as const) {
+        await ben.add(his)
+        const ann = await enter(other, 'ann')
+        expect(await ann.add(hers)).toBe(words.push(his, hers))
+        for (const page of [ann, ben]) await page.expectToHave(words)
+        ann.kill()
+      }
+    },
+  )
 
   const partings = ['older', 'newer'].flatMap((first) => ['ann', 'ben'].map((absent) => [first, absent] as const))
-  it.each(everyNth(partings, 2))(
+  it.each(everyNth(partings, 4))(
     '[X9][X10] settle in one room, if the %s page leads and %s goes offline',
     async (first, absent) => {
       const { world, stage, until, done } = openRoom(`witness ${first} ${absent}`)

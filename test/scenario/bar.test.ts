@@ -9,6 +9,7 @@ import type { Room } from '../../src/index.js'
 import { addLabeller } from '../../src/shared/key-labels.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { RecipeStory, withoutMailbox } from '../recipes/harness.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { abroad, allInOne, get, night, ready, set, storeOf, visit } from './apart.js'
 
 /** The bar of a tab in an app without a server. */
@@ -66,11 +67,17 @@ it('shows one conflict at a time, with the place that differs and no author', as
 
 const remove: Work = (room) => room.store.delete('title')
 
-it.each([
-  ['two values', write({ title: 'A' }), write({ title: 'B' }), ['A', 'B'], 'B'],
-  ['a deletion that was set aside', write({ title: 'A' }), remove, ['A', '(deleted)'], undefined],
-  ['a key that the room has deleted', remove, write({ title: 'B' }), ['(deleted)', 'B'], 'B'],
-])('replaces no value that it has not shown: %s', async (_what, ofAnn, ofBen, shown, chosen) => {
+it.each(
+  everyNth(
+    [
+      ['two values', write({ title: 'A' }), write({ title: 'B' }), ['A', 'B'], 'B'],
+      ['a deletion that was set aside', write({ title: 'A' }), remove, ['A', '(deleted)'], undefined],
+      ['a key that the room has deleted', remove, write({ title: 'B' }), ['(deleted)', 'B'], 'B'],
+    ] as const,
+    3,
+    1,
+  ),
+)('replaces no value that it has not shown: %s', async (_what, ofAnn, ofBen, shown, chosen) => {
   const { story, ann, page } = await meetAfter(ofAnn, ofBen)
   expect(page.texts('dd')).toEqual(shown)
   story.watch(ann.page.room.store.set('title', 'newer'))
@@ -81,25 +88,30 @@ it.each([
   expect([await get(story, ann, 'title'), page.texts('.notice')]).toEqual([chosen, []])
 })
 
-it.each([
-  [
-    'counter',
-    (n: number): Work =>
-      (room) =>
-        room.counter('sold').add(n),
-  ],
-  [
-    'semaphore',
-    (n: number): Work =>
-      (room) =>
-        room.semaphore('desks', { permits: 1 }).resize(n),
-  ],
-])('shows the number of a %s, and offers no write', async (_what, change) => {
+it.each(
+  everyNth(
+    [
+      [
+        'counter',
+        (n: number): Work =>
+          (room) =>
+            room.counter('sold').add(n),
+      ],
+      [
+        'semaphore',
+        (n: number): Work =>
+          (room) =>
+            room.semaphore('desks', { permits: 1 }).resize(n),
+      ],
+    ] as const,
+    2,
+  ),
+)('shows the number of a %s, and offers no write', async (_what, change) => {
   const { page } = await meetAfter(change(2), change(3))
   expect(page.texts('dd, .notice button')).toEqual(['3', 'Keep the current value'])
 })
 
-it('shows a key and a record in words, without a time, a UUID or JSON', async () => {
+it.runIf(isThorough)('shows a key and a record in words, without a time, a UUID or JSON', async () => {
   const id = '1b9d6bcd-bbfd-4b2d-9b5d-ab8dfbbd4bed'
   const card = (title: string) => write({ [`card/1798948507936-${id}`]: { title, by: id, tags: ['a', 'b'] } })
   const { page } = await meetAfter(card('Milk'), card('Tea'))
@@ -108,17 +120,20 @@ it('shows a key and a record in words, without a time, a UUID or JSON', async ()
   expect(page.texts('dd')).toEqual(['title: Milk', 'title: Tea'])
 })
 
-it("shows each field that differs on a line of its own, under the app's title of the key", async () => {
-  const card = (title: string, x: number, more: object) =>
-    write({ 'card/k3j9x': { title, notes: 'same', at: { x, y: 1 }, photo: Uint8Array.of(x), ...more } })
-  const keyTitle = (_key: string, value: unknown) => `the card ${Object(value).title}`
-  const { page } = await meetAfter(card('Milk', 1, { tags: ['a', 'b'] }), card('Tea', 2, {}), { keyTitle })
-  expect(page.texts('.notice > p')[0]).toContain('“the card Milk”')
-  expect(page.texts('dd > div').sort()).toEqual([
-    ...['at › x: 1', 'at › x: 2', 'photo: 1 bytes of data', 'photo: 1 bytes of data'],
-    ...['tags: (none)', 'tags: a, b', 'title: Milk', 'title: Tea'],
-  ])
-})
+it.runIf(isThorough)(
+  "shows each field that differs on a line of its own, under the app's title of the key",
+  async () => {
+    const card = (title: string, x: number, more: object) =>
+      write({ 'card/k3j9x': { title, notes: 'same', at: { x, y: 1 }, photo: Uint8Array.of(x), ...more } })
+    const keyTitle = (_key: string, value: unknown) => `the card ${Object(value).title}`
+    const { page } = await meetAfter(card('Milk', 1, { tags: ['a', 'b'] }), card('Tea', 2, {}), { keyTitle })
+    expect(page.texts('.notice > p')[0]).toContain('“the card Milk”')
+    expect(page.texts('dd > div').sort()).toEqual([
+      ...['at › x: 1', 'at › x: 2', 'photo: 1 bytes of data', 'photo: 1 bytes of data'],
+      ...['tags: (none)', 'tags: a, b', 'title: Milk', 'title: Tea'],
+    ])
+  },
+)
 
 it('keeps both texts, and titles a question with the label of its control', async () => {
   const { story, ann, ben, page } = await meetAfter(
@@ -160,10 +175,16 @@ const move =
       ],
     })
 
-it.each([
-  ['Keep the current value', { todo: ['milk', 'tea'] }],
-  ['Use the unsaved value', { todo: [], done: ['milk'] }],
-])("asks once about a card's move, which is all or nothing: %s", async (answer, board) => {
+it.each(
+  everyNth(
+    [
+      ['Keep the current value', { todo: ['milk', 'tea'] }],
+      ['Use the unsaved value', { todo: [], done: ['milk'] }],
+    ] as const,
+    2,
+    1,
+  ),
+)("asks once about a card's move, which is all or nothing: %s", async (answer, board) => {
   const { story, ann, page } = await meetAfter(write({ todo: ['milk', 'tea'] }), move('done'))
   expect(page.texts('h3').sort()).toEqual(['done', 'todo'])
   expect(page.texts('.notice button')).toEqual(['Keep the current value', 'Use the unsaved value'])
@@ -179,7 +200,7 @@ it('writes no part of a move if one of its keys has changed again', async () => 
   expect(page.texts('.notice').join()).toContain('Please choose again')
 })
 
-it('writes tied moves that fill more than one transaction', async () => {
+it.runIf(isThorough)('writes tied moves that fill more than one transaction', async () => {
   const columns = Array.from({ length: 140 }, (_, i) => `column ${i}`)
   const moves: Work = (room) => Promise.all(columns.map((column) => move(column)(room)))
   const { story, ann, page } = await meetAfter(write({ todo: ['tea'] }), moves)
@@ -187,10 +208,16 @@ it('writes tied moves that fill more than one transaction', async () => {
   expect([page.texts('.notice'), Object.keys(await storeOf(story, ann)).length]).toEqual([[], 142])
 })
 
-it.each([
-  ['a key', write({ todo: ['jam'] }), 'todo'],
-  ['one key of a move', move('done'), 'done'],
-])('replaces no text that a colleague is editing, and says which person that is: %s', async (_what, ofBen, key) => {
+it.each(
+  everyNth(
+    [
+      ['a key', write({ todo: ['jam'] }), 'todo'],
+      ['one key of a move', move('done'), 'done'],
+    ] as const,
+    2,
+    1,
+  ),
+)('replaces no text that a colleague is editing, and says which person that is: %s', async (_what, ofBen, key) => {
   const { story, ann, page } = await meetAfter(write({ todo: ['tea'] }), ofBen)
   await story.settle(namesOf(ann.page.room).get(ann.page.room.user).set('Ann'))
   const lock = await story.settle(ann.page.room.locks.acquire(key))
@@ -255,7 +282,7 @@ it('with a server, one line follows offline work and a waiting call, each time',
   expect(status()).toBe(noServer)
 })
 
-it('with a server, the hint of a slow list ends with the wait', async () => {
+it.runIf(isThorough)('with a server, the hint of a slow list ends with the wait', async () => {
   const { open, network, doubles } = await planVisits()
   const { room, shows } = await open('ann')
   await network.advance(10_000)
@@ -266,7 +293,7 @@ it('with a server, the hint of a slow list ends with the wait', async () => {
   await shows('Saved')
 })
 
-it('with a server, "Saved" follows the answer to a conflict', async () => {
+it.runIf(isThorough)('with a server, "Saved" follows the answer to a conflict', async () => {
   const { open, network, done } = await planVisits()
   const ben = await open('ben')
   await ben.shows('Saved')

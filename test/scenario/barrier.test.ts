@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { Barrier, BarrierOptions, Party, Passed } from '../../src/client/barrier.js'
 import { BarrierBrokenError, OutcomeUnknownError, PartyLostError, StaleFenceError } from '../../src/client/errors.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { accepted } from './apart.js'
 import { Story, type Watched, withLease } from './story.js'
 
@@ -110,7 +111,7 @@ describe('a phase', () => {
 })
 
 describe('a party', () => {
-  it('survives a new leader, a snapshot and recover()', async () => {
+  it.runIf(isThorough)('survives a new leader, a snapshot and recover()', async () => {
     const story = new Story('survives', { ...withLease(lease, 20), registrar: true })
     const tabs = await story.open(1, 1, 1)
     const leader = story.leaderOf(tabs)
@@ -192,24 +193,27 @@ describe('wait()', () => {
     await story.until(() => waits.every(({ value }) => value?.arrived.length === 3))
   })
 
-  it('is not repeated in a new session if the answer was lost: the phase may have passed with it', async () => {
-    const snapshotSizes = { tailEntries: 4, chunkBytes: 65_536 }
-    const story = new Story('unknown', { ...withLease(lease, 20), registrar: true, snapshotSizes })
-    const tabs = await story.open(1, 1, 1)
-    const leader = story.leaderOf(tabs)
-    const [one, other] = tabs.filter((tab) => tab !== leader)
-    if (!one || !other) throw new Error('three tabs')
-    const wait = story.watch(barrierOf(one, { parties: 2 }).wait())
-    await story.pass(500)
-    story.sim.ether.breakLinks(story.peerOf(one), story.peerOf(leader))
-    story.cutOff(one, [leader, other])
-    await story.settle(barrierOf(other, { parties: 2 }).wait())
-    await story.pass(2 * lease)
-    for (let i = 0; i < 100; i += 1) await story.settle(leader.page.room.store.set(`k${i}`, i))
-    story.heal()
-    await story.until(() => wait.at !== null, 20_000)
-    expect(wait.error).toBeInstanceOf(OutcomeUnknownError)
-  })
+  it.runIf(isThorough)(
+    'is not repeated in a new session if the answer was lost: the phase may have passed with it',
+    async () => {
+      const snapshotSizes = { tailEntries: 4, chunkBytes: 65_536 }
+      const story = new Story('unknown', { ...withLease(lease, 20), registrar: true, snapshotSizes })
+      const tabs = await story.open(1, 1, 1)
+      const leader = story.leaderOf(tabs)
+      const [one, other] = tabs.filter((tab) => tab !== leader)
+      if (!one || !other) throw new Error('three tabs')
+      const wait = story.watch(barrierOf(one, { parties: 2 }).wait())
+      await story.pass(500)
+      story.sim.ether.breakLinks(story.peerOf(one), story.peerOf(leader))
+      story.cutOff(one, [leader, other])
+      await story.settle(barrierOf(other, { parties: 2 }).wait())
+      await story.pass(2 * lease)
+      for (let i = 0; i < 100; i += 1) await story.settle(leader.page.room.store.set(`k${i}`, i))
+      story.heal()
+      await story.until(() => wait.at !== null, 20_000)
+      expect(wait.error).toBeInstanceOf(OutcomeUnknownError)
+    },
+  )
 })
 
 it('shows its parties and the end of its phase to a page that takes no part', async () => {

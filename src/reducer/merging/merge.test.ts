@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { everyNth } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import type { Room } from '../../index.js'
 import { encodeContent } from '../game/action.js'
 import { Game } from '../game/game.js'
@@ -23,7 +23,7 @@ async function split<S, A>(rules: Parameters<typeof replicate<S, A>>[2], first: 
 }
 
 describe('if one group has acted', () => {
-  it.each(everyNth([0, 150, 300, 450, 600], 2, 1))(
+  it.each(everyNth([0, 150, 300, 450, 600], 5, 1))(
     'its state is the result, also if the room writes and the page crashes %i ms into the merge',
     async (ms) => {
       const { table, players } = await split(list, words(20))
@@ -49,7 +49,7 @@ describe('if one group has acted', () => {
     },
   )
 
-  it('the number of its actions has no bound, and its page never shows the older state', async () => {
+  it.runIf(isThorough)('the number of its actions has no bound, and its page never shows the older state', async () => {
     const sum = { initial: 0, reduce: (all: number, more: number) => all + more }
     const { table, players } = await split(sum, [1])
     await table.play(players[2], Array(3_000).fill(1), 1_000)
@@ -60,20 +60,23 @@ describe('if one group has acted', () => {
     expect([...shown]).toEqual([3_001])
   })
 
-  it('a game that it has begun arrives, also after more deletions than a store remembers', async () => {
-    const { table, players } = await split(list, [])
-    const [ada, , cy] = players
-    await table.play(cy, ['alone'])
-    for (let i = 0; i < 9; i++) {
-      const keys = words(128, `${i}/`)
-      await table.run(cy.room.store.transact({ then: keys.map((set) => ({ set, value: 0 })) }))
-      await table.run(cy.room.store.transact({ then: keys.map((key) => ({ delete: key })) }))
-    }
-    await table.meet()
-    expect(ada.game.current).toEqual(['alone'])
-  })
+  it.runIf(isThorough)(
+    'a game that it has begun arrives, also after more deletions than a store remembers',
+    async () => {
+      const { table, players } = await split(list, [])
+      const [ada, , cy] = players
+      await table.play(cy, ['alone'])
+      for (let i = 0; i < 9; i++) {
+        const keys = words(128, `${i}/`)
+        await table.run(cy.room.store.transact({ then: keys.map((set) => ({ set, value: 0 })) }))
+        await table.run(cy.room.store.transact({ then: keys.map((key) => ({ delete: key })) }))
+      }
+      await table.meet()
+      expect(ada.game.current).toEqual(['alone'])
+    },
+  )
 
-  it('an action that it has refused stays refused', async () => {
+  it.runIf(isThorough)('an action that it has refused stays refused', async () => {
     const seats = {
       initial: {} as Record<string, string>,
       reduce(state: Record<string, string>, seat: string, { user }: ActionContext) {
@@ -104,10 +107,16 @@ describe('if one group has acted', () => {
 })
 
 describe('if both have acted', () => {
-  it.each([
-    [300, 150],
-    [150, 300],
-  ])('with %i and %i actions, those of the group with fewer follow', async (inRoom, alone) => {
+  it.each(
+    everyNth(
+      [
+        [300, 150],
+        [150, 300],
+      ],
+      2,
+      1,
+    ),
+  )('with %i and %i actions, those of the group with fewer follow', async (inRoom, alone) => {
     const { table, players } = await split(list, ['first'])
     const sides = [words(inRoom, 'ada'), words(alone, 'cy')] as const
     await table.play(players[0], sides[0], 75)
@@ -120,10 +129,15 @@ describe('if both have acted', () => {
     }
   })
 
-  it.each([
-    ['ada', 'cy'],
-    ['cy', 'ada'],
-  ])(
+  it.each(
+    everyNth(
+      [
+        ['ada', 'cy'],
+        ['cy', 'ada'],
+      ],
+      2,
+    ),
+  )(
     '[G6] the author of a refused action is told until it dismisses that: %s loses against %s',
     async (loser, winner) => {
       const { table, players } = await split(list, ['first'])
@@ -146,7 +160,7 @@ describe('if both have acted', () => {
     },
   )
 
-  it('[G6] each action keeps its dice', async () => {
+  it.runIf(isThorough)('[G6] each action keeps its dice', async () => {
     const dice = {
       initial: [] as number[],
       reduce: (all: number[], _: 0, { random }: ActionContext) => [...all, random()],
@@ -162,7 +176,7 @@ describe('if both have acted', () => {
     expect(new Set(ada.game.current).size).toBe(7)
   })
 
-  it.each(
+  it.runIf(isThorough).each(
     everyNth(
       [
         ['dee', 'eve'],
@@ -189,7 +203,7 @@ describe('if both have acted', () => {
     expect([...ben.heard].sort()).toEqual([...all, 'ada'].sort())
   })
 
-  it('a game that each group has begun by itself becomes one', async () => {
+  it.runIf(isThorough)('a game that each group has begun by itself becomes one', async () => {
     const { table, players } = await split(list, [])
     await table.play(players[0], ['a'])
     await table.play(players[2], ['b', 'c'])
@@ -264,7 +278,7 @@ describe('if both have acted', () => {
     expect(ada.game.current).toEqual(['first', 'a', 'b', 'c', 'question', 'answer'])
   })
 
-  it('[G5] the merge gets through while the room dispatches in each frame', async () => {
+  it.runIf(isThorough)('[G5] the merge gets through while the room dispatches in each frame', async () => {
     const { table, players } = await split(list, ['first'])
     const [ada, ben, cy] = players
     await table.play(cy, ['cy'])
@@ -280,19 +294,22 @@ describe('if both have acted', () => {
     for (const { game } of players) expect(game.current).toHaveLength(calls.length + 2)
   })
 
-  it('beyond 1,000 actions in both, the room keeps its state, and the other one is listed', async () => {
-    const sum = { initial: 0, reduce: (all: number, more: number) => all + more }
-    const { table, players } = await split(sum, [0])
-    const [ada, , cy] = players
-    await table.play(ada, Array(1_500).fill(1), 500)
-    await table.play(cy, Array(1_500).fill(2), 500)
-    await table.meet()
-    const writes = cy.room.unmerged.current
-    expect([cy.game.current, cy.game.unmergedStates(writes)]).toEqual([1_500, [3_000]])
-    await table.play(cy, [1])
-    await table.run(cy.room.dismiss(writes.map(({ id }) => id)))
-    expect([ada.game.current, cy.room.unmerged.current]).toEqual([1_501, []])
-  })
+  it.runIf(isThorough)(
+    'beyond 1,000 actions in both, the room keeps its state, and the other one is listed',
+    async () => {
+      const sum = { initial: 0, reduce: (all: number, more: number) => all + more }
+      const { table, players } = await split(sum, [0])
+      const [ada, , cy] = players
+      await table.play(ada, Array(1_500).fill(1), 500)
+      await table.play(cy, Array(1_500).fill(2), 500)
+      await table.meet()
+      const writes = cy.room.unmerged.current
+      expect([cy.game.current, cy.game.unmergedStates(writes)]).toEqual([1_500, [3_000]])
+      await table.play(cy, [1])
+      await table.run(cy.room.dismiss(writes.map(({ id }) => id)))
+      expect([ada.game.current, cy.room.unmerged.current]).toEqual([1_501, []])
+    },
+  )
 })
 
 describe('a game whose keys one group has deleted itself', () => {

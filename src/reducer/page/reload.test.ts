@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { everyNth } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import type { PagePeer } from '../../client/page/peer.js'
 import { type ActionContext, type ReplicateOptions, replicate } from '../index.js'
 import { list, Table, words } from '../test-pages.js'
@@ -69,19 +69,22 @@ describe('a pending action', () => {
     return { table, ada }
   }
 
-  it.each(['close', 'crash'] as const)('survives a %s, is shown again, and goes in once from two tabs', async (end) => {
-    const { table, ada } = await drawn(words(30), end)
-    const cy = await table.open('cy', list, local)
-    const second = await table.run(table.network.page('cy').join('room', { user: 'cy', onWaiting() {}, ...local }))
-    const tab = { game: replicate(second, 'game', list) }
-    expect([cy.game.current, cy.game.pending]).toEqual([['first', ...words(30)], 30])
-    const later = cy.game.dispatch('later')
-    await table.meet()
-    await later
-    expect(ada.heard).toEqual(['first', ...words(30), 'later'])
-    const again = await table.open('cy', list)
-    for (const { game } of [cy, tab, again]) expect([game.pending, game.dropped]).toEqual([0, []])
-  })
+  it.each(everyNth(['close', 'crash'] as const, 2, 1))(
+    'survives a %s, is shown again, and goes in once from two tabs',
+    async (end) => {
+      const { table, ada } = await drawn(words(30), end)
+      const cy = await table.open('cy', list, local)
+      const second = await table.run(table.network.page('cy').join('room', { user: 'cy', onWaiting() {}, ...local }))
+      const tab = { game: replicate(second, 'game', list) }
+      expect([cy.game.current, cy.game.pending]).toEqual([['first', ...words(30)], 30])
+      const later = cy.game.dispatch('later')
+      await table.meet()
+      await later
+      expect(ada.heard).toEqual(['first', ...words(30), 'later'])
+      const again = await table.open('cy', list)
+      for (const { game } of [cy, tab, again]) expect([game.pending, game.dropped]).toEqual([0, []])
+    },
+  )
 
   it('counts in room.unsaved after a reload, until it is confirmed or its game is closed', async () => {
     const { table } = await drawn(['move'])
@@ -97,7 +100,7 @@ describe('a pending action', () => {
     expect([again.confirmed, room.unsaved.current]).toEqual([['first', 'move'], 0])
   })
 
-  it.each(everyNth([0, 10, 20, 30, 40, 50], 2))('goes in once if its page crashes after %i ms', async (ms) => {
+  it.each(everyNth([0, 10, 20, 30, 40, 50], 6, 2))('goes in once if its page crashes after %i ms', async (ms) => {
     const table = new Table()
     const sum = { initial: 0, reduce: (all: number, more: number) => all + more }
     const [ada, , cy] = await table.seat(['ada', 'ben', 'cy'], sum)
@@ -123,33 +126,36 @@ describe('a pending action', () => {
     expect([ada.game.current, (await table.open('cy', list)).game.dropped]).toEqual([['first', 'seat', 'other'], []])
   })
 
-  it('[G2] goes to onDropped once, and stays for the next page only if that function throws', async () => {
-    const { table, ada } = await drawn(['seat', 'other'])
-    await table.play(ada, ['seat'])
-    table.network.heal()
-    const [failure, reportError] = [new Error('no place to show it'), vi.fn()]
-    vi.stubGlobal('reportError', reportError)
-    onTestFinished(() => void vi.unstubAllGlobals())
-    const onDropped = vi.fn().mockImplementationOnce(() => {
-      throw failure
-    })
-    for (const [calls, listed] of [
-      [1, 1],
-      [2, 0],
-      [2, 0],
-    ]) {
-      const cy = await table.open('cy', { ...list, onDropped })
-      await table.play(cy, [`visit ${cy.game.confirmed.length} ${calls} ${listed}`])
-      await table.network.advance(2_000)
-      expect([onDropped.mock.calls.length, cy.game.dropped.length, cy.errors]).toEqual([calls, listed, []])
-      cy.page.close()
-    }
-    expect(onDropped.mock.calls[0]).toMatchObject([{ action: 'seat', reason: 'refused', message: 'seat is taken' }])
-    expect(reportError.mock.calls).toEqual([[failure]])
-    expect(() => replicate(ada.room, 'other', { ...list, onDropped: 1 as never })).toThrow(
-      'options.onDropped: expected a function',
-    )
-  })
+  it.runIf(isThorough)(
+    '[G2] goes to onDropped once, and stays for the next page only if that function throws',
+    async () => {
+      const { table, ada } = await drawn(['seat', 'other'])
+      await table.play(ada, ['seat'])
+      table.network.heal()
+      const [failure, reportError] = [new Error('no place to show it'), vi.fn()]
+      vi.stubGlobal('reportError', reportError)
+      onTestFinished(() => void vi.unstubAllGlobals())
+      const onDropped = vi.fn().mockImplementationOnce(() => {
+        throw failure
+      })
+      for (const [calls, listed] of [
+        [1, 1],
+        [2, 0],
+        [2, 0],
+      ]) {
+        const cy = await table.open('cy', { ...list, onDropped })
+        await table.play(cy, [`visit ${cy.game.confirmed.length} ${calls} ${listed}`])
+        await table.network.advance(2_000)
+        expect([onDropped.mock.calls.length, cy.game.dropped.length, cy.errors]).toEqual([calls, listed, []])
+        cy.page.close()
+      }
+      expect(onDropped.mock.calls[0]).toMatchObject([{ action: 'seat', reason: 'refused', message: 'seat is taken' }])
+      expect(reportError.mock.calls).toEqual([[failure]])
+      expect(() => replicate(ada.room, 'other', { ...list, onDropped: 1 as never })).toThrow(
+        'options.onDropped: expected a function',
+      )
+    },
+  )
 
   it.each([
     [undefined, ['first'], [{ action: 'old', reason: 'outdated' }]],
@@ -223,7 +229,7 @@ describe('online', () => {
     expect(ada.game.confirmed).toEqual(['ada'])
   })
 
-  it('follows a silent page through its absence and the merge', async () => {
+  it.runIf(isThorough)('follows a silent page through its absence and the merge', async () => {
     const table = new Table({ partition: 'continue', continueAfter: 2_000 })
     const players = await table.seat(['ada', 'ben', 'cy'], rules)
     table.network.partition(['cy'])

@@ -5,6 +5,7 @@ import { createServer } from 'node:tls'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { freePort } from '../../../scripts/port.js'
 import { findRedis, LocalRedis, noRedis } from '../../../scripts/redis.js'
+import { isThorough } from '../../../test/thorough.js'
 import { writePacket } from '../packet.js'
 import { createSignalingServer, type SignalingServer, type SignalingServerOptions } from '../server/server.js'
 import { Bench, enterMessage, Inbox, within } from '../test-kit.js'
@@ -122,7 +123,7 @@ describe('servers on Redis', () => {
     const silent = await serve({ limits: { connectionsPerAddress: 300 } })
     const [id = ''] = (await redis.command('ZRANGE', 'comity:processes', '0', '0')) as string[]
     // More than one call of the script removes.
-    for (let room = 0; room < 21; room++) {
+    for (let room = 0; room < (isThorough ? 21 : 1); room++) {
       await Promise.all(Array.from({ length: 10 }, (_, peer) => bench.entered(silent.url, `room ${room}`, `${peer}`)))
     }
     const alice = await found(silent.url)
@@ -185,7 +186,7 @@ describe('servers on Redis', () => {
     await found(one.url, 'carol', 'new')
   })
 
-  it('clean up a Redis that their own rooms have filled, and then take new rooms again', async () => {
+  it.runIf(isThorough)('clean up a Redis that their own rooms have filled, and then take new rooms again', async () => {
     setTiming({ renewMs: 20 })
     const limits = { connectionsPerAddress: 1_000, roomIdleMs: 1 }
     const first = await serve({ limits })
@@ -215,7 +216,7 @@ describe('servers on Redis', () => {
     expect(one.statuses.all).toEqual([])
   })
 
-  it('[F4] slow a sender of packets while Redis does not take them, and lose none', async () => {
+  it.runIf(isThorough)('[F4] slow a sender of packets while Redis does not take them, and lose none', async () => {
     const limits = { bufferedBytes: 64 << 20 }
     const [one, two] = [await serve({ limits }), await serve({ limits })]
     const bob = await bench.entered(two.url, 'room', 'bob', { relays: true })
@@ -238,7 +239,7 @@ describe('servers on Redis', () => {
     await expect.poll(() => numbers, { timeout: 60_000 }).toEqual(sent)
   })
 
-  it('say in one sentence, without the password, why they cannot use a Redis', async () => {
+  it.runIf(isThorough)('say in one sentence, without the password, why they cannot use a Redis', async () => {
     const at = `127.0.0.1:${redis.port}`
     const expectFailure = async (url: string, advice: string): Promise<void> => {
       const error = await bench.server({ redis: { url } }).catch((error: Error) => error)

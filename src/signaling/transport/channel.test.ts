@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { SignalSeal } from '../../network/signal-seal.js'
 import { Prng } from '../../simulation/doubles/prng.js'
 import { SignalingClient, type SignalingEvent } from '../client/client.js'
@@ -287,13 +288,18 @@ describe('[N7] transports', () => {
   })
 
   // Pages that open together miss each other's hellos, and their claims cross. Each then speaks up to twice.
-  it.each([
-    [0, 16],
-    [30, 14],
-    [300, 9],
-    [700, 9],
-    [1_500, 11],
-  ])(
+  it.each(
+    everyNth(
+      [
+        [0, 16],
+        [30, 14],
+        [300, 9],
+        [700, 9],
+        [1_500, 11],
+      ],
+      5,
+    ),
+  )(
     'found one room within 6 s for five pages that open %i ms apart, in at most %i messages on average',
     async (gap, most) => {
       const seeds = 40
@@ -321,11 +327,17 @@ describe('[N7] transports', () => {
     },
   )
 
-  describe.each([
-    [1_500, true],
-    [3_000, true],
-    [1_500, false],
-  ])('that take %i ms; with an echo: %s', (delay, hasEcho) => {
+  describe.each(
+    everyNth(
+      [
+        [1_500, true],
+        [3_000, true],
+        [1_500, false],
+      ] as const,
+      3,
+      2,
+    ),
+  )('that take %i ms; with an echo: %s', (delay, hasEcho) => {
     const gaps = Array.from({ length: 40 }, (_, i) => (i * delay) / 4)
 
     it('found one room, whenever the second page comes', async () => {
@@ -394,7 +406,7 @@ describe('[N7] transports', () => {
     expect(bus.published.filter(({ message }) => !copies.has(message)).length).toBeLessThan(10)
   })
 
-  it('answer a flood of hellos at a bounded rate, and keep their peers', async () => {
+  it.runIf(isThorough)('answer a flood of hellos at a bounded rate, and keep their peers', async () => {
     // Fake timers are slow in such numbers.
     const bus = new Bus({ random: () => 0.5, after: (_ms, run) => Promise.resolve().then(run) })
     const [ann, bob] = [enter('ann', bus, { has: 'room' }), enter('bob', bus)]
