@@ -4,7 +4,7 @@ import { messageBytesMax, unsettledMax } from '../../src/shared/channel.js'
 import { fairWeather } from '../../src/simulation/doubles/network.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { everyNth, inTurns, range } from '../thorough.js'
+import { everyNth, inTurns, isThorough, range } from '../thorough.js'
 import { metricsOf, Story } from './story.js'
 
 type Message = number | string | Uint8Array
@@ -88,16 +88,19 @@ describe.each(
     expect(bob.heard).toEqual(['again'])
   })
 
-  it.each(['close', 'crash', 'reload'] as const)('ends the stream of a page after a %s', async (ending) => {
-    const { story, ann, bob } = await three(`${ending} ${way}`, isCarried)
-    await story.pass(15_000)
-    const stream = ann.streamTo(bob)
-    bob.tab[ending]()
-    await story.until(() => !ann.streamTo(bob), ending === 'crash' ? 15_000 : 500)
-    expect(stream?.signal.reason).toBeInstanceOf(ChannelError)
-  })
+  it.each(everyNth(['close', 'crash', 'reload'] as const, 3, 1))(
+    'ends the stream of a page after a %s',
+    async (ending) => {
+      const { story, ann, bob } = await three(`${ending} ${way}`, isCarried)
+      await story.pass(15_000)
+      const stream = ann.streamTo(bob)
+      bob.tab[ending]()
+      await story.until(() => !ann.streamTo(bob), ending === 'crash' ? 15_000 : 500)
+      expect(stream?.signal.reason).toBeInstanceOf(ChannelError)
+    },
+  )
 
-  it('lets other channels and heartbeats pass a document on a slow line', async () => {
+  it.runIf(isThorough)('lets other channels and heartbeats pass a document on a slow line', async () => {
     const { story, tabs, ann, bob } = await three(`slow ${way}`, isCarried, {
       weather: { ...fairWeather, remoteDelay: 20 },
     })
@@ -120,40 +123,43 @@ describe.each(
     expect([terms(), lock.state]).toEqual([before, 'held'])
   })
 
-  it.each(seeds)('has no gap and no repeat within a stream while links break, seed %i', async (seed) => {
-    const { story, ann, bob, eve } = await three(`storm ${seed} ${way}`, isCarried)
-    const prng = story.sim.world.prng.fork('storm')
-    const streams = new Map<ChannelPeer, { number: number; isDelivered: Promise<boolean> }[]>()
-    for (let number = 0; number < 300; number++) {
-      const stream = ann.streamTo(bob)
-      if (stream) {
-        const sent = ann.channel.send(String(number).padEnd(number % 7 ? 0 : 30_000), { to: bob.peerId })
-        const isDelivered = sent.then(({ delivered }) => delivered.length > 0)
-        streams.set(stream, [...(streams.get(stream) ?? []), { number, isDelivered }])
+  it.runIf(isThorough).each(seeds)(
+    'has no gap and no repeat within a stream while links break, seed %i',
+    async (seed) => {
+      const { story, ann, bob, eve } = await three(`storm ${seed} ${way}`, isCarried)
+      const prng = story.sim.world.prng.fork('storm')
+      const streams = new Map<ChannelPeer, { number: number; isDelivered: Promise<boolean> }[]>()
+      for (let number = 0; number < 300; number++) {
+        const stream = ann.streamTo(bob)
+        if (stream) {
+          const sent = ann.channel.send(String(number).padEnd(number % 7 ? 0 : 30_000), { to: bob.peerId })
+          const isDelivered = sent.then(({ delivered }) => delivered.length > 0)
+          streams.set(stream, [...(streams.get(stream) ?? []), { number, isDelivered }])
+        }
+        const [a, b] = prng.pick([
+          [ann, bob],
+          [ann, eve],
+          [bob, eve],
+        ] as const)
+        if (number % 25 === 0) story.sim.ether.breakLinks(a.peerId, b.peerId)
+        await story.pass(prng.pick([1, 10, 200]))
       }
-      const [a, b] = prng.pick([
-        [ann, bob],
-        [ann, eve],
-        [bob, eve],
-      ] as const)
-      if (number % 25 === 0) story.sim.ether.breakLinks(a.peerId, b.peerId)
-      await story.pass(prng.pick([1, 10, 200]))
-    }
-    await story.pass(15_000)
-    const heard = bob.heard.map(Number)
-    expect(heard).toEqual([...new Set(heard)].sort((a, b) => a - b))
-    expect(heard.length, 'the links are down for much of the time').toBeGreaterThan(25)
-    for (const messages of streams.values()) {
-      const arrived = messages.map(({ number }) => heard.includes(number))
-      expect(arrived).toEqual([...arrived].sort().reverse())
-      for (const [i, { isDelivered }] of messages.entries()) if (await isDelivered) expect(arrived[i]).toBe(true)
-    }
-    expect((await story.settle(ann.channel.send('last'))).delivered).toHaveLength(2)
-  })
+      await story.pass(15_000)
+      const heard = bob.heard.map(Number)
+      expect(heard).toEqual([...new Set(heard)].sort((a, b) => a - b))
+      expect(heard.length, 'the links are down for much of the time').toBeGreaterThan(25)
+      for (const messages of streams.values()) {
+        const arrived = messages.map(({ number }) => heard.includes(number))
+        expect(arrived).toEqual([...arrived].sort().reverse())
+        for (const [i, { isDelivered }] of messages.entries()) if (await isDelivered) expect(arrived[i]).toBe(true)
+      }
+      expect((await story.settle(ann.channel.send('last'))).delivered).toHaveLength(2)
+    },
+  )
 })
 
 describe('a channel', () => {
-  it('keeps its stream when a direct link comes and goes', async () => {
+  it.runIf(isThorough)('keeps its stream when a direct link comes and goes', async () => {
     const { story, ann, bob, eve } = await three('routes', true)
     const stream = ann.streamTo(bob)
     const passedOn = async () => {
@@ -185,31 +191,34 @@ describe('a channel', () => {
     expect(bob.heard).toEqual(['hello'])
   })
 
-  it('reaches all pages of a crowd whose learners have no links, also after its voters have changed', async () => {
-    const story = new Story('crowd', { registrar: true })
-    const tabs = await story.open(2, ...Array(9).fill(1))
-    const { voters } = metricsOf(story.leaderOf(tabs))
-    const votes = ({ browser }: SimTab) =>
-      tabs.some((tab) => tab.browser === browser && voters.includes(tab.page.peerId))
-    const learners = tabs.filter((tab) => !votes(tab))
-    expect(learners.length).toBeGreaterThan(1)
-    for (const a of learners)
-      for (const b of learners) if (a !== b) story.sim.ether.estrange(a.browser.id, b.browser.id)
-    // A link that has broken unnoticed loses messages.
-    await story.pass(4_000)
-    const allHear = async (users: readonly User[]) => {
-      const sent = await story.settle(Promise.all(users.map(({ channel }) => channel.send(1))))
-      expect(sent.map(({ delivered }) => delivered.length)).toEqual(users.map(() => users.length - 1))
-    }
-    const users = await meet(story, tabs)
-    await allHear(users)
-    const closed = tabs.filter(votes).slice(-2)
-    for (const tab of closed) tab.close()
-    await story.pass(3_000)
-    await allHear(users.filter(({ tab }) => !closed.includes(tab)))
-  })
+  it.runIf(isThorough)(
+    'reaches all pages of a crowd whose learners have no links, also after its voters have changed',
+    async () => {
+      const story = new Story('crowd', { registrar: true })
+      const tabs = await story.open(2, ...Array(9).fill(1))
+      const { voters } = metricsOf(story.leaderOf(tabs))
+      const votes = ({ browser }: SimTab) =>
+        tabs.some((tab) => tab.browser === browser && voters.includes(tab.page.peerId))
+      const learners = tabs.filter((tab) => !votes(tab))
+      expect(learners.length).toBeGreaterThan(1)
+      for (const a of learners)
+        for (const b of learners) if (a !== b) story.sim.ether.estrange(a.browser.id, b.browser.id)
+      // A link that has broken unnoticed loses messages.
+      await story.pass(4_000)
+      const allHear = async (users: readonly User[]) => {
+        const sent = await story.settle(Promise.all(users.map(({ channel }) => channel.send(1))))
+        expect(sent.map(({ delivered }) => delivered.length)).toEqual(users.map(() => users.length - 1))
+      }
+      const users = await meet(story, tabs)
+      await allHear(users)
+      const closed = tabs.filter(votes).slice(-2)
+      for (const tab of closed) tab.close()
+      await story.pass(3_000)
+      await allHear(users.filter(({ tab }) => !closed.includes(tab)))
+    },
+  )
 
-  it('wakes no idle room, and sends nothing while it is silent', async () => {
+  it.runIf(isThorough)('wakes no idle room, and sends nothing while it is silent', async () => {
     const { story, ann, bob, eve } = await three('idle')
     await story.pass(15_000)
     const framesIn10s = async (each: () => unknown) => {
@@ -301,7 +310,7 @@ describe('bad input', () => {
     expect(bob.heard).toEqual(['goes on'])
   })
 
-  it('a page that does not read loses its streams, and delays no other page', async () => {
+  it.runIf(isThorough)('a page that does not read loses its streams, and delays no other page', async () => {
     const { story, ann, bob, eve } = await three('never reads')
     const stream = ann.streamTo(bob)
     bob.tab.block(20_000)

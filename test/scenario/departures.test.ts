@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest'
+import { everyNth, isThorough } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 const lease = 5_000
 
 describe('a tab that ends, or seems to', () => {
-  it('[L2] is proven dead by its browser: its locks are free within 100 ms', async () => {
+  it.runIf(isThorough)('[L2] is proven dead by its browser: its locks are free within 100 ms', async () => {
     const times: number[] = []
     for (let run = 0; run < 7; run++) {
       const story = new Story(`crash at home ${run}`, withLease(lease))
@@ -61,25 +62,28 @@ describe('a tab that ends, or seems to', () => {
     expect(lock.state).toBe('unsure')
   })
 
-  it.each(['closed from its side', 'lost'])('[M5] keeps its session when its channel was %s', async (how) => {
-    const story = new Story(`a channel ${how}`, { ...withLease(lease), registrar: true })
-    const tabs = await story.open(1, 1, 1)
-    const leader = story.leaderOf(tabs)
-    const [holder, other] = tabs.filter((tab) => tab !== leader)
-    if (!holder || !other) throw new Error('three tabs')
-    const lock = await story.acquire(holder, 'doc')
-    const next = story.ask(other, 'doc')
-    await story.pass(500)
-    const linked = () => [...story.hostOf(leader).network.links].some(({ to }) => to.peerId === story.peerOf(holder))
-    // A peer that receives an invalid frame closes the channel. The page behind it is alive.
-    if (how === 'lost') story.sim.ether.breakLinks(story.peerOf(leader), story.peerOf(holder))
-    else story.sayBytes(leader, holder, new Uint8Array([255]))
-    await story.until(() => !linked(), 10_000, 'the end of the channel')
-    await story.until(linked, 10_000, 'another channel')
-    await story.pass(2_000)
-    expect(lock.state).toBe('held')
-    expect(next.at).toBeNull()
-  })
+  it.each(everyNth(['closed from its side', 'lost'], 2, 1))(
+    '[M5] keeps its session when its channel was %s',
+    async (how) => {
+      const story = new Story(`a channel ${how}`, { ...withLease(lease), registrar: true })
+      const tabs = await story.open(1, 1, 1)
+      const leader = story.leaderOf(tabs)
+      const [holder, other] = tabs.filter((tab) => tab !== leader)
+      if (!holder || !other) throw new Error('three tabs')
+      const lock = await story.acquire(holder, 'doc')
+      const next = story.ask(other, 'doc')
+      await story.pass(500)
+      const linked = () => [...story.hostOf(leader).network.links].some(({ to }) => to.peerId === story.peerOf(holder))
+      // A peer that receives an invalid frame closes the channel. The page behind it is alive.
+      if (how === 'lost') story.sim.ether.breakLinks(story.peerOf(leader), story.peerOf(holder))
+      else story.sayBytes(leader, holder, new Uint8Array([255]))
+      await story.until(() => !linked(), 10_000, 'the end of the channel')
+      await story.until(linked, 10_000, 'another channel')
+      await story.pass(2_000)
+      expect(lock.state).toBe('held')
+      expect(next.at).toBeNull()
+    },
+  )
 
   it.each([
     ['lost: its followers wait for its heartbeats', 'lost', false],

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import type { Room } from '../../src/client/room.js'
 import { editKey } from '../../src/client/store/edit.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { everyNth } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { abroad, allInOne, lease, night, ready, set, storeOf, visit } from './apart.js'
 import { listOf } from './gates.js'
 import { Story, withLease } from './story.js'
@@ -86,7 +86,7 @@ describe('[N4] edits on different days', () => {
     expect(await storeOf(story, holder)).toEqual({ text: 'his' })
   })
 
-  it('wait for that page at a second merge too, and are listed once it has saved', async () => {
+  it.runIf(isThorough)('wait for that page at a second merge too, and are listed once it has saved', async () => {
     const { story, ann, ben, cat, back, day } = await openBoard('twice')
     await night(story, ann, ben, cat)
     await day([ann], (room) => type(room, 'text', 'of Ann'))
@@ -107,7 +107,7 @@ describe('[N4] edits on different days', () => {
 })
 
 describe('[N12] the lock of an absent holder is free when the room is ready', () => {
-  it.each(['a new tab', 'a tab beside a longer log', 'a tab that wakes up'])('in %s', async (how) => {
+  it.each(everyNth(['a new tab', 'a tab beside a longer log', 'a tab that wakes up'], 3, 2))('in %s', async (how) => {
     const { story, ann, ben, cat, back } = await openBoard(how)
     const second = how.includes('longer') ? [await back(ann), await back(ann)] : []
     await story.acquire(ben, 'text')
@@ -134,19 +134,22 @@ describe('[N5] a settled conflict', () => {
     his: discard,
   }
 
-  it.each(['third', 'his'] as const)('stays settled beside a page that saw only her first text: %s', async (text) => {
-    const { story, ann, ben, cat, day } = await openBoard(text)
-    await night(story, ann, cat, ben)
-    await day([cat, ann], (room) => type(room, 'text', 'first'))
-    await day([ben], (room) => type(room, 'text', 'his'))
-    await day([ben, ann], (room) => {
-      expect(room.unmerged.current).toMatchObject([{ value: 'first', reason: 'changed' }])
-      return decisions[text](room)
-    })
-    await day([cat], (room) => room.store.set('other', 1))
-    // His browser has never listed the conflict.
-    expect(await day([cat, ben])).toEqual([{ text, other: 1 }, []])
-  })
+  it.each(everyNth(['third', 'his'] as const, 2))(
+    'stays settled beside a page that saw only her first text: %s',
+    async (text) => {
+      const { story, ann, ben, cat, day } = await openBoard(text)
+      await night(story, ann, cat, ben)
+      await day([cat, ann], (room) => type(room, 'text', 'first'))
+      await day([ben], (room) => type(room, 'text', 'his'))
+      await day([ben, ann], (room) => {
+        expect(room.unmerged.current).toMatchObject([{ value: 'first', reason: 'changed' }])
+        return decisions[text](room)
+      })
+      await day([cat], (room) => room.store.set('other', 1))
+      // His browser has never listed the conflict.
+      expect(await day([cat, ben])).toEqual([{ text, other: 1 }, []])
+    },
+  )
 })
 
 describe('[N12] a page that only takes a place at a barrier returns first', () => {
@@ -164,6 +167,7 @@ describe('[N12] a page that only takes a place at a barrier returns first', () =
         ['no command', 'last', 'first'],
         ['a snapshot', 'last', 'last'],
       ] as const,
+      8,
       3,
     ),
   )(

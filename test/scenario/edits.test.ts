@@ -1,7 +1,7 @@
 /** Edits in rooms with `defaults`, with a fault at each instant of a round trip (S18). */
 import { describe, expect, it, vi } from 'vitest'
 import { editKey, type Store } from '../../src/index.js'
-import { everyNth } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { abroad, accepted, get, lease, night, ready, set, visit } from './apart.js'
 import { Story } from './story.js'
 
@@ -27,7 +27,7 @@ async function meet(seed: string) {
 
 const faults = ['an outage', 'a replaced worker', 'a merge', 'a merge within the lease', 'a merge between two keys']
 
-describe.each(faults)('[S18] an edit through %s', (fault) => {
+describe.each(everyNth(faults, 5, 2))('[S18] an edit through %s', (fault) => {
   async function typeThrough(instant: number, keyOfBen: string) {
     const { story, ann, ben, cy, room, shown } = await meet(`${fault} ${instant}`)
     const edit = editKey<string>(room.store, 'k')
@@ -65,7 +65,7 @@ describe.each(faults)('[S18] an edit through %s', (fault) => {
   })
 
   // At 80 ms her last write is saved, and she learns that together with Ben's change.
-  it.each([...new Set([...instants, 80])])(
+  it.each(isThorough ? [...new Set([...instants, 80])] : [80])(
     "is lost to another page's change, and keeps the text: %i ms",
     async (instant) => {
       const { isSaved, typed, stored, edit, listed } = await typeThrough(instant, 'k')
@@ -103,7 +103,7 @@ describe('[S18] an edit', () => {
     expect(edit).toMatchObject({ state: 'lost', draft: 'of Ann', error: { name: 'LockLostError' } })
   })
 
-  describe.each([{}, { resume: false }])('with %o', (options) => {
+  describe.each(everyNth([{}, { resume: false }], 2))('with %o', (options) => {
     it.each([...instants, 1_000])('is lost if its key is deleted %i ms after a move', async (instant) => {
       const { story, ben, room, shown } = await meet(`deleted ${instant}`)
       const edit = editKey<string>(room.store, 'k', options)
@@ -147,14 +147,14 @@ describe("[S18] its page's own deletion ends an edit, and the next edit creates 
   /** The pause between two calls, ms. */
   const pauses = [0, 500, 20, 40, 50, 80, 100]
 
-  describe.each(Object.entries(deletions))('by %s', (name, remove) => {
+  describe.each(everyNth(Object.entries(deletions), 4, 1))('by %s', (name, remove) => {
     it.each(
       everyNth(
         pauses.flatMap((pause) => [
           [pause, 1],
           [pause, 0],
         ]),
-        7,
+        14,
       ),
     )('%i ms apart, after %i changes', async (pause, changes) => {
       const { story, ben, room } = await meet(`own ${name} ${pause}`)
@@ -177,7 +177,7 @@ describe("[S18] its page's own deletion ends an edit, and the next edit creates 
     })
   })
 
-  it.each(['before an outage', 'in an outage', 'before a merge'])('%s', async (when) => {
+  it.each(everyNth(['before an outage', 'in an outage', 'before a merge'], 3, 2))('%s', async (when) => {
     const { story, ann, ben, cy, room } = await meet(when)
     const edit = editKey<string>(room.store, 'k')
     // A deletion that has waited past its lock's lease may reject.
@@ -227,7 +227,7 @@ it('many waiting changes of an edit print no warning in Node', async () => {
 })
 
 describe("[S15] a write in a visit's first seconds outlasts `leave()`", () => {
-  const cases = everyNth([0, 500, 1_000, 2_000, 2_900, 3_100], 3).flatMap((at) => [0, 4_000].map((late) => [at, late]))
+  const cases = everyNth([0, 500, 1_000, 2_000, 2_900, 3_100], 6).flatMap((at) => [0, 4_000].map((late) => [at, late]))
   it.each(cases)('after %i ms, if signaling answers %i ms later', async (at, late) => {
     const { story, ann, ben, cy } = await meet(`tick ${at}`)
     await night(story, ann, cy, ben)
@@ -258,7 +258,7 @@ describe('[S15] `leave()` after a minute in which the room has not opened', () =
     return { story, room, write }
   }
 
-  it.each(['a newcomer', 'a member without signaling'])('ends at once for %s', async (who) => {
+  it.each(everyNth(['a newcomer', 'a member without signaling'], 2, 1))('ends at once for %s', async (who) => {
     const { story, room, write } = await waitLong(who)
     await story.settle(room.leave(), 1_500)
     expect(write.error).toMatchObject({ name: 'RoomLeftError', outcomeUnknown: false })

@@ -19,7 +19,7 @@ async function room(seed: string, browsers: number) {
 afterEach(() => void vi.restoreAllMocks())
 
 describe('flush() among pages', () => {
-  it.each(everyNth([1, 2, 3, 5], 2))(
+  it.each(everyNth([1, 2, 3, 5], 4, 2))(
     'reaches the last of %i browsers right after a join, as synced does',
     async (count) => {
       const { story, tabs } = await room(`early ${count}`, count)
@@ -73,7 +73,7 @@ describe('flush() among pages', () => {
     expect([bob.text.toString(), eve.text.toString()]).toEqual(['bcde', 'bcde'])
   })
 
-  it.each(everyNth([0, 20, 60, 150, 400], 2))('goes on over a link that breaks after %i ms', async (after) => {
+  it.each(everyNth([0, 20, 60, 150, 400], 5, 2))('goes on over a link that breaks after %i ms', async (after) => {
     const { story, tabs } = await room(`break ${after}`, 2)
     const [ann, bob] = [new Editor(tabs[0]), new Editor(tabs[1])]
     await story.pass(3_000)
@@ -85,7 +85,7 @@ describe('flush() among pages', () => {
     expect(await story.settle(length, 20_000)).toBe(1_000_000)
   })
 
-  it('does not wait for a crashed or blocked page beyond its stream', async () => {
+  it.runIf(isThorough)('does not wait for a crashed or blocked page beyond its stream', async () => {
     const { story, tabs } = await room('silent', 4)
     const [ann, bob, eve, joe] = tabs.map((tab) => new Editor(tab)) as [Editor, Editor, Editor, Editor]
     await story.pass(3_000)
@@ -95,7 +95,7 @@ describe('flush() among pages', () => {
     expect(await story.settle(ann.provider.flush(), 15_000)).toEqual({ pages: [joe.peerId], keepers: [] })
   })
 
-  it('sends a large document once to a page that is still loading it', async () => {
+  it.runIf(isThorough)('sends a large document once to a page that is still loading it', async () => {
     const { story, tabs } = await room('once', 3)
     const [ann, bob] = [new Editor(tabs[0]), new Editor(tabs[1])]
     ann.doc.getMap('files').set('film', new Uint8Array(3_000_000))
@@ -107,7 +107,7 @@ describe('flush() among pages', () => {
     expect(metricsOf(tabs[2]).bytesReceived).toBeLessThan(4_000_000)
   })
 
-  it('rejects by name if it cannot go on', async () => {
+  it.runIf(isThorough)('rejects by name if it cannot go on', async () => {
     const { story, tabs } = await room('rejects', 2)
     const [ann] = [new Editor(tabs[0]), new Editor(tabs[1])]
     await story.pass(1_000)
@@ -126,7 +126,7 @@ describe('flush() among pages', () => {
 })
 
 describe('leave()', () => {
-  it.each(['synced', 'loaded', 'made'])(
+  it.each(everyNth(['synced', 'loaded', 'made'], 3, 2))(
     'brings the edits of a provider that was destroyed when it was %s',
     async (when) => {
       const { story, tabs } = await room(`leave ${when}`, 1)
@@ -145,7 +145,7 @@ describe('leave()', () => {
     },
   )
 
-  it('gives up after 15 s, and says so', async () => {
+  it.runIf(isThorough)('gives up after 15 s, and says so', async () => {
     const { story, tabs } = await room('bound', 2)
     const [ann] = [new Editor(tabs[0]), new Editor(tabs[1])]
     await story.pass(1_000)
@@ -219,7 +219,7 @@ describe('a keeper', () => {
     expect(await textWhenSynced(story, new Editor(await newcomer(story)))).toBe('one two')
   })
 
-  it.each(everyNth([0, 10, 20, 30, 45, 60, 80, 100, 130, 160, 200], 2))(
+  it.each(everyNth([0, 10, 20, 30, 45, 60, 80, 100, 130, 160, 200], 11, 4))(
     'that crashes %i ms into a flush has the edit when it resolves',
     async (after) => {
       const { story, keeper, tabs } = await keptRoom(`crash ${after}`, 1)
@@ -234,7 +234,7 @@ describe('a keeper', () => {
     },
   )
 
-  it('without a quorum still has the text for a newcomer that joins with until: local', async () => {
+  it.runIf(isThorough)('without a quorum still has the text for a newcomer that joins with until: local', async () => {
     const { story, tabs } = await keptRoom('all at once', 2)
     const ann = new Editor(tabs[0])
     ann.text.insert(0, 'last night')
@@ -250,10 +250,15 @@ describe('a keeper', () => {
     expect([(await story.settle(cat.provider.flush())).keepers.length, tab.page.room.status]).toEqual([1, 'no-quorum'])
   })
 
-  it.each([
-    ['has crashed', (tab: SimTab) => tab.crash()],
-    ['stands still', (tab: SimTab) => tab.freeze(3_600_000)],
-  ])('that %s holds up two browsers once', async (title, stop) => {
+  it.each(
+    everyNth(
+      [
+        ['has crashed', (tab: SimTab) => tab.crash()],
+        ['stands still', (tab: SimTab) => tab.freeze(3_600_000)],
+      ],
+      2,
+    ),
+  )('that %s holds up two browsers once', async (title, stop) => {
     const { story, keeper, tabs } = await keptRoom(title, 2)
     const [ann, bob] = [new Editor(tabs[0]), new Editor(tabs[1])]
     await story.pass(1_000)
@@ -265,7 +270,7 @@ describe('a keeper', () => {
     await textWhenSynced(story, new Editor(tabs[0], { name: 'other' }))
   })
 
-  it('that stands still holds up a single browser until it goes on', async () => {
+  it.runIf(isThorough)('that stands still holds up a single browser until it goes on', async () => {
     const { story, keeper, tabs } = await keptRoom('single', 1)
     const ann = new Editor(tabs[0])
     await story.pass(30_000)
@@ -288,7 +293,7 @@ describe('a keeper', () => {
     await story.settle(left, 1_000)
   })
 
-  it.each([0, 1_000, 4_000])(
+  it.each(everyNth([0, 1_000, 4_000], 3))(
     'that crashed %i ms ago with the document open holds up leave() for at most a lease after its link broke',
     async (ago) => {
       const { story, keeper, tabs } = await keptRoom(`crashed ${ago}`, 1)
@@ -306,20 +311,23 @@ describe('a keeper', () => {
     },
   )
 
-  it.each([0, 20, 100, 400])('whose link broke %i ms before leave() still gets the last edit', async (ago) => {
-    const { story, keeper, tabs } = await keptRoom(`broken ${ago}`, 1)
-    const ann = new Editor(tabs[0])
-    await story.settle(ann.provider.flush())
-    story.sim.ether.block(ann.peerId, keeper.tab.page.peerId, true)
-    await story.pass(ago)
-    ann.text.insert(0, 'last')
-    const stored = tabs[0].page.room.leave().then(() => keeper.disk.textOf('notes'))
-    await story.pass(5_000)
-    story.heal()
-    expect(await story.settle(stored)).toBe('last')
-  })
+  it.each(everyNth([0, 20, 100, 400], 4, 1))(
+    'whose link broke %i ms before leave() still gets the last edit',
+    async (ago) => {
+      const { story, keeper, tabs } = await keptRoom(`broken ${ago}`, 1)
+      const ann = new Editor(tabs[0])
+      await story.settle(ann.provider.flush())
+      story.sim.ether.block(ann.peerId, keeper.tab.page.peerId, true)
+      await story.pass(ago)
+      ann.text.insert(0, 'last')
+      const stored = tabs[0].page.room.leave().then(() => keeper.disk.textOf('notes'))
+      await story.pass(5_000)
+      story.heal()
+      expect(await story.settle(stored)).toBe('last')
+    },
+  )
 
-  it.each(inTurns([0], range(60), 9))(
+  it.runIf(isThorough).each(inTurns([0], range(60), 9))(
     'has each edit that a flush has confirmed, through broken links, crashes and new providers, seed %i',
     async (seed) => {
       const { story, keeper, tabs } = await keptRoom(`storm ${seed}`, 1 + (seed % 3))
@@ -385,10 +393,16 @@ describe('a keeper', () => {
     expect([await story.settle(ann.provider.flush(), 1_000), ann.errors]).toEqual([{ pages: [], keepers: [] }, []])
   })
 
-  it.each([
-    ['a document above its limit', { name: 'LimitExceededError', limit: 'documentBytes' }],
-    ['a write on a full disk', { name: 'StorageError', reason: 'quota' }],
-  ])('refuses %s by name, and stores it by itself once it can', async (title, error) => {
+  it.each(
+    everyNth(
+      [
+        ['a document above its limit', { name: 'LimitExceededError', limit: 'documentBytes' }],
+        ['a write on a full disk', { name: 'StorageError', reason: 'quota' }],
+      ],
+      2,
+      1,
+    ),
+  )('refuses %s by name, and stores it by itself once it can', async (title, error) => {
     const { story, keeper, tabs } = await keptRoom(title, 2)
     keeper.limits.documentBytes = 10_000
     const [ann, bob, other] = [new Editor(tabs[0]), new Editor(tabs[1]), new Editor(tabs[0], { name: 'other' })]
@@ -440,7 +454,7 @@ describe('a keeper', () => {
     expect((await story.settle(late.provider.flush())).keepers).toHaveLength(1)
   })
 
-  it('outlives cut and changed updates and requests, and stores what can be read again', async () => {
+  it.runIf(isThorough)('outlives cut and changed updates and requests, and stores what can be read again', async () => {
     const { story, keeper, tabs } = await keptRoom('damage', 2)
     const ann = new Editor(tabs[0], { name: 'sound' })
     const valid = fc.string({ minLength: 1 }).map((text) => {

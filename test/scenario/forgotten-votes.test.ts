@@ -4,7 +4,7 @@ import type { Waiting } from '../../src/client/waiting.js'
 import { encode } from '../../src/shared/codec.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { abroad, accepted, allInOne, get, lineageOf, night, ready, set, storeOf, visit } from './apart.js'
 import { Story } from './story.js'
 
@@ -50,19 +50,22 @@ describe('[N8] the browser that left last has forgotten the room', () => {
   const orders = ['abc', 'acb', 'bac', 'bca', 'cab', 'cba']
   const mornings = orders.map((order, i) => ({ order, how: (i % 2 ? 'leave' : 'close') as Exit, isKnown: i % 3 === 1 }))
 
-  it.each(mornings)('all go on: they $how, return as $order, known to the server: $isKnown', async (morning) => {
-    const { story, ann, ben, cy } = await evening(JSON.stringify(morning), morning.how)
-    if (!morning.isKnown) await night(story)
-    const tabs: SimTab[] = []
-    for (const letter of morning.order) {
-      tabs.push(visit(story, { user: `new ${letter}` }, { a: ann, b: ben, c: cy }[letter]))
-      if (tabs.length < 3) await story.pass(8_000)
-    }
-    await expectWhole(story, tabs)
-  })
+  it.each(everyNth(mornings, 6, 1))(
+    'all go on: they $how, return as $order, known to the server: $isKnown',
+    async (morning) => {
+      const { story, ann, ben, cy } = await evening(JSON.stringify(morning), morning.how)
+      if (!morning.isKnown) await night(story)
+      const tabs: SimTab[] = []
+      for (const letter of morning.order) {
+        tabs.push(visit(story, { user: `new ${letter}` }, { a: ann, b: ben, c: cy }[letter]))
+        if (tabs.length < 3) await story.pass(8_000)
+      }
+      await expectWhole(story, tabs)
+    },
+  )
 
-  it('goes on within ten seconds, also if a page reloads at any instant', async () => {
-    for (let at = 0; at <= 6_000; at += isThorough ? 750 : 3_000) {
+  it.runIf(isThorough)('goes on within ten seconds, also if a page reloads at any instant', async () => {
+    for (let at = 0; at <= 6_000; at += 750) {
       const { story, ann, ben, cy } = await evening(`reload at ${at}`)
       const tabs = [ann, ben, cy].map((tab) => visit(story, {}, tab))
       await story.pass(at)
@@ -72,7 +75,7 @@ describe('[N8] the browser that left last has forgotten the room', () => {
     }
   })
 
-  it('tells the others which voter is missing until that browser is back', async () => {
+  it.runIf(isThorough)('tells the others which voter is missing until that browser is back', async () => {
     const { story, ann, ben, cy } = await evening('says why')
     const heard: Waiting[] = []
     const tabs = [visit(story, {}, ann), visit(story, { onWaiting: (why) => heard.push(why) }, ben)]
@@ -81,7 +84,7 @@ describe('[N8] the browser that left last has forgotten the room', () => {
     await expectWhole(story, [...tabs, visit(story, {}, cy)])
   })
 
-  it('still tells of its vote after it has founded a room and forgotten that too', async () => {
+  it.runIf(isThorough)('still tells of its vote after it has founded a room and forgotten that too', async () => {
     const { story, ann, ben, cy } = await evening('twice')
     await night(story)
     await logOut(story, await ready(story, visit(story, {}, cy)))
@@ -102,7 +105,7 @@ describe('[N8] the browser that left last has forgotten the room', () => {
     expect(await get(story, first, 'morning')).toBe('of Cy')
   })
 
-  it.each([1, 3])('two browsers go on, of which the forgetting one had %i tabs', async (count) => {
+  it.each(everyNth([1, 3], 2, 1))('two browsers go on, of which the forgetting one had %i tabs', async (count) => {
     const story = new Story(`${count} tabs`, abroad)
     const [ann, ...others] = (await story.open(1, count)) as [SimTab, SimTab, ...SimTab[]]
     await set(story, ann, 'key', 'value')
@@ -115,7 +118,7 @@ describe('[N8] the browser that left last has forgotten the room', () => {
     expect(await get(story, tabs[1], 'key')).toBe('value')
   })
 
-  it('goes on if only a closed tab has the log', async () => {
+  it.runIf(isThorough)('goes on if only a closed tab has the log', async () => {
     const story = new Story('closed tab', abroad)
     const [ann, cy] = (await story.open(1, 1)) as [SimTab, SimTab]
     await set(story, ann, 'key', 'value')
@@ -151,15 +154,18 @@ describe('[N8] no peer that is online has a log', () => {
     expect(tabs.map(({ page }) => page.room.status)).not.toContain('ready')
   }
 
-  it.each([false, true])('the room is founded anew if all have forgotten it, beside a keeper: %s', async (isKeeper) => {
-    const { story, ann, cy, newcomer } = await hearsay('all forget', isKeeper)
-    await exit(story, ann)
-    ann.browser.forgetRoom()
-    const tabs = [visit(story, {}, ann), visit(story, {}, cy)] as const
-    await allInOne(story, [...tabs, newcomer])
-    expect(await storeOf(story, tabs[0])).toEqual({})
-    await story.settle(tabs[1].page.room.locks.request('lock', () => {}))
-  })
+  it.each(everyNth([false, true], 2, 1))(
+    'the room is founded anew if all have forgotten it, beside a keeper: %s',
+    async (isKeeper) => {
+      const { story, ann, cy, newcomer } = await hearsay('all forget', isKeeper)
+      await exit(story, ann)
+      ann.browser.forgetRoom()
+      const tabs = [visit(story, {}, ann), visit(story, {}, cy)] as const
+      await allInOne(story, [...tabs, newcomer])
+      expect(await storeOf(story, tabs[0])).toEqual({})
+      await story.settle(tabs[1].page.room.locks.request('lock', () => {}))
+    },
+  )
 
   it('is not founded by a keeper, or by a page with create: false', async () => {
     const { story, ann, cy, newcomer } = await hearsay('no founder', true)
@@ -187,7 +193,7 @@ describe('[N8] no peer that is online has a log', () => {
     expect(await get(story, newcomer, 'key')).toBe('value')
   })
 
-  it('waits for the voters of a fork that is newer than the tombstones', async () => {
+  it.runIf(isThorough)('waits for the voters of a fork that is newer than the tombstones', async () => {
     const { story, ann, cy, newcomer } = await hearsay('fork')
     await exit(story, newcomer)
     await story.pass(5_000)
@@ -213,7 +219,7 @@ describe('[N8] a voter that is only away is waited for', () => {
     return back
   }
 
-  it('if a majority with it is possible', async () => {
+  it.runIf(isThorough)('if a majority with it is possible', async () => {
     const story = new Story('majority', abroad)
     const [ann, ben, cy] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
     for (const tab of [ann, ben, cy]) tab.crash()
@@ -233,7 +239,7 @@ describe('[N8] a voter that is only away is waited for', () => {
     expect(await get(story, await expectWait(story, [ann, cy], ben), 'seat')).toBe('Ben')
   })
 
-  it('if the best remaining log names it, and an older one does not', async () => {
+  it.runIf(isThorough)('if the best remaining log names it, and an older one does not', async () => {
     const story = new Story('older log', abroad)
     const [ann, cy] = (await story.open(1, 1)) as [SimTab, SimTab]
     await exit(story, ann)

@@ -5,7 +5,7 @@ import type { LockOptions } from '../../src/client/locks/options.js'
 import { defaultTiming } from '../../src/machine/settings.js'
 import { planTrip } from '../../src/mailbox/test-trip.js'
 import type { MemoryPage } from '../../src/testing/page.js'
-import { everyNth } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 
 const { lease } = defaultTiming
 
@@ -96,7 +96,7 @@ describe('reference/failures.md: what a room guarantees', () => {
     ])
   })
 
-  it.each([[['ann']], [['ann', 'ben']]])(
+  it.each(everyNth([[['ann']], [['ann', 'ben']]], 2, 1))(
     '"A busy page keeps its locks for its lease", in a room of %j',
     async (names) => {
       const { people, hold, tabOf, network, done } = await meet(...names)
@@ -124,30 +124,36 @@ describe('reference/failures.md: what a room guarantees', () => {
     await until(() => decision.value === 1)
   })
 
-  it('"With `whenNoQuorum: \'reject\'`", a new call "rejects with `NoQuorumError`" and "sends nothing"', async () => {
-    const { people, enter, begin, ticket, network, done } = await meet('ann', 'ben')
-    const cat = await enter('cat', { whenNoQuorum: 'reject' })
-    await network.settle()
-    const end = begin('is offline', cat)
-    await network.advance(4_000)
-    await expect(done(ticket(cat))).rejects.toMatchObject({ name: 'NoQuorumError' })
-    end()
-    await network.settle()
-    expect(await done(ticket(people[0]))).toBe(1)
-  })
+  it.runIf(isThorough)(
+    '"With `whenNoQuorum: \'reject\'`", a new call "rejects with `NoQuorumError`" and "sends nothing"',
+    async () => {
+      const { people, enter, begin, ticket, network, done } = await meet('ann', 'ben')
+      const cat = await enter('cat', { whenNoQuorum: 'reject' })
+      await network.settle()
+      const end = begin('is offline', cat)
+      await network.advance(4_000)
+      await expect(done(ticket(cat))).rejects.toMatchObject({ name: 'NoQuorumError' })
+      end()
+      await network.settle()
+      expect(await done(ticket(people[0]))).toBe(1)
+    },
+  )
 })
 
 describe('reference/failures.md: tabs and browsers that go', () => {
-  it('"`members` shows it as not connected … If it was the leader, there is a new one within a second"', async () => {
-    const { people, begin, until } = await three()
-    const [ann, ben] = people
-    // An idle room takes longer.
-    await ben.set('city', 'Porto')
-    expect(ben.room.leader).toBe(ann.room.peerId)
-    begin('is offline', ann)
-    await until(() => ![null, ann.room.peerId].includes(ben.room.leader), 1_000)
-    await until(() => ben.room.members.current.some(({ user, connected }) => user === 'ann' && !connected), lease)
-  })
+  it.runIf(isThorough)(
+    '"`members` shows it as not connected … If it was the leader, there is a new one within a second"',
+    async () => {
+      const { people, begin, until } = await three()
+      const [ann, ben] = people
+      // An idle room takes longer.
+      await ben.set('city', 'Porto')
+      expect(ben.room.leader).toBe(ann.room.peerId)
+      begin('is offline', ann)
+      await until(() => ![null, ann.room.peerId].includes(ben.room.leader), 1_000)
+      await until(() => ben.room.members.current.some(({ user, connected }) => user === 'ann' && !connected), lease)
+    },
+  )
 
   it.each(['leader', 'follower'])(
     '"One of two browsers … sleeps. With a witness, either goes on within seconds": the %s stays',
@@ -208,7 +214,7 @@ describe('reference/failures.md: writes of a page that is cut off', () => {
     return { ...trip, ann, cat, ether, call, end }
   }
 
-  it.each(faults)(
+  it.each(everyNth(faults, 3))(
     'the room "has applied the write": it "resolves with the result of that time", in a page that %s',
     async (fault) => {
       const { cat, ether, call, end, until } = await missAnswer(fault)
@@ -232,7 +238,7 @@ describe('reference/failures.md: writes of a page that is cut off', () => {
     },
   )
 
-  it.each(lineFaults)(
+  it.each(everyNth(lineFaults, 2))(
     'the room "has not": it "sends the write again, in the order of the calls. It is applied once", in a page that %s',
     async (fault) => {
       const { people, begin, ticket, network, done } = await three()
@@ -246,10 +252,16 @@ describe('reference/failures.md: writes of a page that is cut off', () => {
     },
   )
 
-  it.each([
-    ['the write has a `fence`', true],
-    ['the page has made the write while it held a lock', false],
-  ])('the room "has not, and %s": it "rejects with `StaleFenceError`. Nothing is written"', async (_, isFenced) => {
+  it.each(
+    everyNth(
+      [
+        ['the write has a `fence`', true],
+        ['the page has made the write while it held a lock', false],
+      ],
+      2,
+      1,
+    ),
+  )('the room "has not, and %s": it "rejects with `StaleFenceError`. Nothing is written"', async (_, isFenced) => {
     const { people, hold, ask, begin, watch, until } = await three()
     const [ann, , cat] = people
     const [fence, next] = [await hold(cat), ask(ann)]
@@ -263,7 +275,7 @@ describe('reference/failures.md: writes of a page that is cut off', () => {
   })
 })
 
-describe('reference/failures.md: pages that stand still', () => {
+describe.runIf(isThorough)('reference/failures.md: pages that stand still', () => {
   it('"After a long stop, `lock.state` is `unsure` until a majority has answered, and then `held` or `lost`"', async () => {
     const { people, hold, begin, network, until } = await meet('ann', 'ben')
     const lock = await hold(people[1])
@@ -337,18 +349,21 @@ describe('reference/failures.md: pages that stand still', () => {
 })
 
 describe('reference/failures.md: networks', () => {
-  it.each(lineFaults)('"a page keeps its locks if it is back within its lease": a writer that %s', async (fault) => {
-    const { people, hold, ask, begin, network, done } = await three()
-    const [ann, , cat] = people
-    const [fence, next] = [await hold(cat), ask(ann)]
-    const end = begin(fault, cat)
-    const write = Promise.allSettled([cat.room.store.set('title', 'Trip', { fence })])
-    await network.advance(5_000)
-    end()
-    await network.advance(lease)
-    expect([fence.state, next, await done(write)]).toMatchObject(['held', {}, [{ status: 'fulfilled' }]])
-    expect([next.at, await ann.store()]).toEqual([undefined, { title: 'Trip' }])
-  })
+  it.each(everyNth(lineFaults, 2, 1))(
+    '"a page keeps its locks if it is back within its lease": a writer that %s',
+    async (fault) => {
+      const { people, hold, ask, begin, network, done } = await three()
+      const [ann, , cat] = people
+      const [fence, next] = [await hold(cat), ask(ann)]
+      const end = begin(fault, cat)
+      const write = Promise.allSettled([cat.room.store.set('title', 'Trip', { fence })])
+      await network.advance(5_000)
+      end()
+      await network.advance(lease)
+      expect([fence.state, next, await done(write)]).toMatchObject(['held', {}, [{ status: 'fulfilled' }]])
+      expect([next.at, await ann.store()]).toEqual([undefined, { title: 'Trip' }])
+    },
+  )
 
   it('"A page changes networks": it "writes again within seconds"', async () => {
     const { people, begin, ticket, watch, network, until } = await meet('ann', 'ben')
@@ -383,7 +398,7 @@ describe('reference/failures.md: networks', () => {
   })
 })
 
-describe('reference/locks.md', () => {
+describe.runIf(isThorough)('reference/locks.md', () => {
   it('`timeout` "ends the wait with `LockTimeoutError`, even if the room has no majority"', async () => {
     const { people, begin, watch, until } = await meet('ann', 'ben')
     begin('is offline', people[1])
@@ -448,7 +463,7 @@ describe('reference/locks.md', () => {
 })
 
 describe('guide/locks.md', () => {
-  it.each(['sleeps', 'is blocked', 'is offline'] as const)(
+  it.each(everyNth(['sleeps', 'is blocked', 'is offline'] as const, 3))(
     '"A page that falls silent loses its locks after a time called the lease": one of two that %s',
     async (fault) => {
       const { people, hold, ask, begin, tabOf, until } = await meet('ann', 'ben')
@@ -462,7 +477,7 @@ describe('guide/locks.md', () => {
     },
   )
 
-  it.each(lineFaults)(
+  it.each(everyNth(lineFaults, 2, 1))(
     '"Also offline, its `lock.signal` aborts before another page gets the lock": one of two that %s',
     async (fault) => {
       const { people, hold, begin, done } = await meet('ann', 'ben')
@@ -474,18 +489,21 @@ describe('guide/locks.md', () => {
     },
   )
 
-  it('"While `isLive` is false, as without a majority, `holder` is only the last known one"', async () => {
-    const { people, hold, begin, done, until } = await three()
-    const [ann, , cat] = people
-    const [lock, view] = [await hold(ann), cat.room.locks.observe('title')]
-    await until(() => view.current.holder)
-    const end = begin('is offline', cat)
-    await done(lock.release())
-    await until(() => !view.current.isLive, 5_000)
-    expect(view.current.holder).toBe(ann.room.peerId)
-    end()
-    await until(() => view.current.isLive && view.current.holder === null)
-  })
+  it.runIf(isThorough)(
+    '"While `isLive` is false, as without a majority, `holder` is only the last known one"',
+    async () => {
+      const { people, hold, begin, done, until } = await three()
+      const [ann, , cat] = people
+      const [lock, view] = [await hold(ann), cat.room.locks.observe('title')]
+      await until(() => view.current.holder)
+      const end = begin('is offline', cat)
+      await done(lock.release())
+      await until(() => !view.current.isLive, 5_000)
+      expect(view.current.holder).toBe(ann.room.peerId)
+      end()
+      await until(() => view.current.isLive && view.current.holder === null)
+    },
+  )
 })
 
 describe('reference/failures.md: what happens when people leave', () => {
@@ -512,16 +530,19 @@ describe('reference/failures.md: what happens when people leave', () => {
     expect([await done(ticket(ann)), await done(ticket(ben))]).toEqual([3, 4])
   })
 
-  it.each(lineFaults)('"A device is offline": "It writes a draft", and "is `ready` too", if it %s', async (fault) => {
-    const { people, begin, until } = await three()
-    const [ann, , cat] = people
-    const end = begin(fault, cat)
-    await cat.set('city', 'Porto')
-    expect([cat.room.status, await cat.store(), await ann.store()]).toEqual(['ready', { city: 'Porto' }, {}])
-    end()
-    const city = ann.room.store.observe('city')
-    await until(() => city.current?.value === 'Porto')
-  })
+  it.each(everyNth(lineFaults, 2, 1))(
+    '"A device is offline": "It writes a draft", and "is `ready` too", if it %s',
+    async (fault) => {
+      const { people, begin, until } = await three()
+      const [ann, , cat] = people
+      const end = begin(fault, cat)
+      await cat.set('city', 'Porto')
+      expect([cat.room.status, await cat.store(), await ann.store()]).toEqual(['ready', { city: 'Porto' }, {}])
+      end()
+      const city = ann.room.store.observe('city')
+      await until(() => city.current?.value === 'Porto')
+    },
+  )
 
   it('"The server is down": "A lone one writes a draft"', async () => {
     const { people, network, visit } = await meet('ann')
@@ -535,16 +556,19 @@ describe('reference/failures.md: what happens when people leave', () => {
     expect(await visit('ben', ({ store }) => store())).toEqual({ city: 'Porto' })
   })
 
-  it('"Variables … go on between connected pages", also while the server is down and a majority sleeps', async () => {
-    const { people, enter, begin, network, until } = await meet('ann', 'ben')
-    const [ann, ben] = people
-    const cat = await enter('cat', { role: 'learner' })
-    const [ofBen, ofCat] = [ben.room.variable('title'), cat.room.variable('title')]
-    await network.settle()
-    network.stopServer()
-    begin('sleeps', ann)
-    await network.advance(5_000)
-    void ofBen.set('Trip')
-    await until(() => ofCat.current === 'Trip', 1_000)
-  })
+  it.runIf(isThorough)(
+    '"Variables … go on between connected pages", also while the server is down and a majority sleeps',
+    async () => {
+      const { people, enter, begin, network, until } = await meet('ann', 'ben')
+      const [ann, ben] = people
+      const cat = await enter('cat', { role: 'learner' })
+      const [ofBen, ofCat] = [ben.room.variable('title'), cat.room.variable('title')]
+      await network.settle()
+      network.stopServer()
+      begin('sleeps', ann)
+      await network.advance(5_000)
+      void ofBen.set('Trip')
+      await until(() => ofCat.current === 'Trip', 1_000)
+    },
+  )
 })

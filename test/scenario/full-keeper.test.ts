@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { isThorough } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Editor, type Keeper, keptRoom, newcomer, peerOf, textWhenSynced } from './editors.js'
 import { metricsOf, type Story } from './story.js'
 
@@ -75,7 +75,7 @@ describe('a full keeper', () => {
     },
   )
 
-  it.each(isThorough ? [0, 20, 50, 100, 200, 400, 800, 1_600, 3_200] : [400])(
+  it.runIf(isThorough).each([0, 20, 50, 100, 200, 400, 800, 1_600, 3_200])(
     'does not restart a download that began %i ms before the refusal',
     async (before) => {
       const { story, keeper, ann } = await nearlyFull(`loading ${before}`)
@@ -107,7 +107,7 @@ describe('a full keeper', () => {
   })
 })
 
-it('tells of an edit that no message can hold', async () => {
+it.runIf(isThorough)('tells of an edit that no message can hold', async () => {
   const { story, keeper, ann } = await nearlyFull('huge', 1_000)
   ann.doc.getMap('files').set('film', new Uint8Array(33 * 2 ** 20))
   await story.pass(3_000)
@@ -116,55 +116,64 @@ it('tells of an edit that no message can hold', async () => {
   expect(await read(story)).toMatchObject({ length: 1_000, errors: [tooLarge] })
 })
 
-it.each(['documents', 'documentBytes', 'bytes'])('a document that the limit %s kept out is not new', async (limit) => {
-  const { story, keeper, ann } = await nearlyFull(limit, 1_000)
-  if (limit === 'documents') keeper.limits.documents = 1
-  if (limit === 'bytes') keeper.reachedLimit = { limit, value: 1 }
-  const second = new Editor(ann.tab, { name: 'second' })
-  second.text.insert(0, 'x'.repeat(limit === 'documentBytes' ? 1_000 : 1))
-  await expect(story.settle(second.provider.flush())).rejects.toMatchObject({ limit })
-  for (const { provider } of [ann, second]) provider.disconnect()
-  await story.until(() => keeper.documents.openCount === 0 && keeper.disk.gaps.size > 0)
-  await restart(story, keeper)
-  expect(await read(story, { name: 'second' })).toMatchObject({ length: 0, errors: [{ limit }] })
-})
+it.each(everyNth(['documents', 'documentBytes', 'bytes'], 3, 2))(
+  'a document that the limit %s kept out is not new',
+  async (limit) => {
+    const { story, keeper, ann } = await nearlyFull(limit, 1_000)
+    if (limit === 'documents') keeper.limits.documents = 1
+    if (limit === 'bytes') keeper.reachedLimit = { limit, value: 1 }
+    const second = new Editor(ann.tab, { name: 'second' })
+    second.text.insert(0, 'x'.repeat(limit === 'documentBytes' ? 1_000 : 1))
+    await expect(story.settle(second.provider.flush())).rejects.toMatchObject({ limit })
+    for (const { provider } of [ann, second]) provider.disconnect()
+    await story.until(() => keeper.documents.openCount === 0 && keeper.disk.gaps.size > 0)
+    await restart(story, keeper)
+    expect(await read(story, { name: 'second' })).toMatchObject({ length: 0, errors: [{ limit }] })
+  },
+)
 
-it('tells of a deletion that a full disk did not take, and records that once the disk has space', async () => {
-  const { story, keeper, ann } = await nearlyFull('deletion', 1_000)
-  const stale = { length: 1_000, errors: [{ reason: 'quota' }] }
-  keeper.disk.isFull = true
-  ann.text.delete(10, 10)
-  await expect(story.settle(ann.provider.flush())).rejects.toMatchObject({ reason: 'quota' })
-  ann.provider.disconnect()
-  expect(await read(story)).toMatchObject(stale)
-  keeper.disk.isFull = false
-  await story.pass(10_000)
-  await restart(story, keeper)
-  expect(await read(story)).toMatchObject(stale)
-  ann.provider.connect()
-  await story.settle(ann.provider.flush())
-  expect(await read(story)).toEqual({ length: 990, errors: [] })
-})
+it.runIf(isThorough)(
+  'tells of a deletion that a full disk did not take, and records that once the disk has space',
+  async () => {
+    const { story, keeper, ann } = await nearlyFull('deletion', 1_000)
+    const stale = { length: 1_000, errors: [{ reason: 'quota' }] }
+    keeper.disk.isFull = true
+    ann.text.delete(10, 10)
+    await expect(story.settle(ann.provider.flush())).rejects.toMatchObject({ reason: 'quota' })
+    ann.provider.disconnect()
+    expect(await read(story)).toMatchObject(stale)
+    keeper.disk.isFull = false
+    await story.pass(10_000)
+    await restart(story, keeper)
+    expect(await read(story)).toMatchObject(stale)
+    ann.provider.connect()
+    await story.settle(ann.provider.flush())
+    expect(await read(story)).toEqual({ length: 990, errors: [] })
+  },
+)
 
 // When Ann closes the document, the keeper looks at it again. That must not answer Ben's flush before his edit is on record.
-it.each([0, 2, 4])('tells of an edit that another page made %i ms after the refused author had gone', async (ms) => {
-  const { story, keeper, ann, overfill } = await nearlyFull('later', 1_000)
-  const ben = new Editor(await newcomer(story))
-  await overfill()
-  await story.until(() => ben.errors.length > 0 && ben.provider.synced)
-  ann.provider.disconnect()
-  await story.pass(ms)
-  ben.text.insert(0, '!')
-  await expect(story.settle(ben.provider.flush())).rejects.toMatchObject(tooLarge)
-  ben.provider.disconnect()
-  keeper.limits.documentBytes *= 2
-  await restart(story, keeper)
-  ann.provider.connect()
-  await story.settle(ann.provider.flush())
-  expect(await read(story)).toMatchObject({ length: 2_000, errors: [tooLarge] })
-})
+it.each(everyNth([0, 2, 4], 3))(
+  'tells of an edit that another page made %i ms after the refused author had gone',
+  async (ms) => {
+    const { story, keeper, ann, overfill } = await nearlyFull('later', 1_000)
+    const ben = new Editor(await newcomer(story))
+    await overfill()
+    await story.until(() => ben.errors.length > 0 && ben.provider.synced)
+    ann.provider.disconnect()
+    await story.pass(ms)
+    ben.text.insert(0, '!')
+    await expect(story.settle(ben.provider.flush())).rejects.toMatchObject(tooLarge)
+    ben.provider.disconnect()
+    keeper.limits.documentBytes *= 2
+    await restart(story, keeper)
+    ann.provider.connect()
+    await story.settle(ann.provider.flush())
+    expect(await read(story)).toMatchObject({ length: 2_000, errors: [tooLarge] })
+  },
+)
 
-it('does not fetch an unchanged document again, until another one makes space for it', async () => {
+it.runIf(isThorough)('does not fetch an unchanged document again, until another one makes space for it', async () => {
   const { story, keeper, ann, overfill } = await nearlyFull('again')
   keeper.limits.documentBytes = 2.5 * half
   const other = new Editor(ann.tab, { name: 'other' })

@@ -14,6 +14,7 @@ import type { Configuration } from '../../src/raft/entry.js'
 import type { Message } from '../../src/raft/message.js'
 import { crc32 } from '../../src/raft/snapshots/checksum.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 const lease = 5_000
@@ -99,7 +100,7 @@ describe('[L2][M1] a report that a peer has ended', () => {
     expect(findSessionOfPeer(story.hostOf(leader).host.machine, story.peerOf(other))?.session).toBe(session)
   })
 
-  it('is ignored by the peer that it names', async () => {
+  it.runIf(isThorough)('is ignored by the peer that it names', async () => {
     const at = await room('my own death', [3])
     const { story, leader, liar } = at
     await isRefused(at, leader, 'departure', 2, () => {
@@ -108,28 +109,31 @@ describe('[L2][M1] a report that a peer has ended', () => {
     })
   })
 
-  it('that is false, but comes from the same browser, ends only the session: the peer opens a new one, and keeps all acknowledged writes', async () => {
-    const at = await room('death at home', [3])
-    const { story, leader, liar, other } = at
-    await story.settle(other.page.room.store.set('k', 'kept'))
-    const sessionOf = () => findSessionOfPeer(story.hostOf(leader).host.machine, story.peerOf(other))?.session
-    const session = sessionOf()
-    story.say(liar, leader, [{ type: 'departed', ...lifeOf(at, other), proof: 'death', lastNumber: 0 }])
-    await story.until(() => sessionOf() !== session, 1_000, 'the end of its session')
-    const early = story.watch(other.page.room.store.set('l', 'early'))
-    await story.until(() => (sessionOf() ?? 0) > (session ?? 0), 10_000, 'its next session')
-    await story.until(() => early.at !== null, 10_000, 'an answer')
-    // S2: the write went out in the session that was ended, or waited for the next one.
-    if (early.error) expect(early.error).toMatchObject({ code: 'outcome-unknown' })
-    await story.settle(other.page.room.store.set('l', 'late'))
-    expect((await story.settle(liar.page.room.store.get('k')))?.value).toBe('kept')
-    await story.pass(3_000)
-    expect((await refusedBy(story, leader)).departure).toBe(1)
-    expect(story.hostOf(leader).host.status.configuration.voters).toContain(story.peerOf(other))
-    await goesOn(at)
-  })
+  it.runIf(isThorough)(
+    'that is false, but comes from the same browser, ends only the session: the peer opens a new one, and keeps all acknowledged writes',
+    async () => {
+      const at = await room('death at home', [3])
+      const { story, leader, liar, other } = at
+      await story.settle(other.page.room.store.set('k', 'kept'))
+      const sessionOf = () => findSessionOfPeer(story.hostOf(leader).host.machine, story.peerOf(other))?.session
+      const session = sessionOf()
+      story.say(liar, leader, [{ type: 'departed', ...lifeOf(at, other), proof: 'death', lastNumber: 0 }])
+      await story.until(() => sessionOf() !== session, 1_000, 'the end of its session')
+      const early = story.watch(other.page.room.store.set('l', 'early'))
+      await story.until(() => (sessionOf() ?? 0) > (session ?? 0), 10_000, 'its next session')
+      await story.until(() => early.at !== null, 10_000, 'an answer')
+      // S2: the write went out in the session that was ended, or waited for the next one.
+      if (early.error) expect(early.error).toMatchObject({ code: 'outcome-unknown' })
+      await story.settle(other.page.room.store.set('l', 'late'))
+      expect((await story.settle(liar.page.room.store.get('k')))?.value).toBe('kept')
+      await story.pass(3_000)
+      expect((await refusedBy(story, leader)).departure).toBe(1)
+      expect(story.hostOf(leader).host.status.configuration.voters).toContain(story.peerOf(other))
+      await goesOn(at)
+    },
+  )
 
-  it('is not remembered for peers that never existed', async () => {
+  it.runIf(isThorough)('is not remembered for peers that never existed', async () => {
     const at = await room('a thousand dead')
     const { story, leader, liar } = at
     const incarnation = { counter: 1, nonce: 'n' }
@@ -263,27 +267,29 @@ describe('invalid log content', () => {
     expect(story.hostOf(other).stopped).toBeUndefined()
   })
 
-  it.each<[string, Partial<Configuration>]>([
-    ['nobody votes', { voters: [] }],
-    ['a thousand vote', { voters: Array.from({ length: 1_000 }, (_, i) => `v${1_000 + i}`) }],
-    ['somebody votes twice', { voters: ['v1', 'v1'] }],
-  ])(
-    'a configuration in which %s is refused before the Raft core sees it, and ends the link',
-    async (_what, change) => {
-      const at = await room('configurations')
-      const { story, leader, other } = at
-      const { term, configuration, lastIndex, lastTerm } = story.hostOf(leader).host.status
-      const next = { ...configuration, ...change }
-      const entry = { type: 'configuration', term, index: lastIndex + 1, time: 0, configuration: next } as const
-      const previous = { term: lastTerm, index: lastIndex }
-      const append: Said = { type: 'append', term, previous, entries: [entry], commitIndex: lastIndex }
-      const before = await refusedBy(story, other)
-      story.say(leader, other, [raft(at, leader, other, append)])
-      await story.pass(5_000)
-      expect((await refusedBy(story, other)).malformed - before.malformed).toBe(1)
-      await goesOn(at)
-    },
-  )
+  it.each<[string, Partial<Configuration>]>(
+    everyNth(
+      [
+        ['nobody votes', { voters: [] }],
+        ['a thousand vote', { voters: Array.from({ length: 1_000 }, (_, i) => `v${1_000 + i}`) }],
+        ['somebody votes twice', { voters: ['v1', 'v1'] }],
+      ],
+      3,
+    ),
+  )('a configuration in which %s is refused before the Raft core sees it, and ends the link', async (_what, change) => {
+    const at = await room('configurations')
+    const { story, leader, other } = at
+    const { term, configuration, lastIndex, lastTerm } = story.hostOf(leader).host.status
+    const next = { ...configuration, ...change }
+    const entry = { type: 'configuration', term, index: lastIndex + 1, time: 0, configuration: next } as const
+    const previous = { term: lastTerm, index: lastIndex }
+    const append: Said = { type: 'append', term, previous, entries: [entry], commitIndex: lastIndex }
+    const before = await refusedBy(story, other)
+    story.say(leader, other, [raft(at, leader, other, append)])
+    await story.pass(5_000)
+    expect((await refusedBy(story, other)).malformed - before.malformed).toBe(1)
+    await goesOn(at)
+  })
 
   it("the leader refuses commands in another peer's session, and sessions in another peer's name", async () => {
     const at = await room('submissions')

@@ -63,7 +63,7 @@ describe('[M7] a keeper', () => {
     await story.until(() => story.keeper.page.connection.status?.role === 'leader', 3_000, 'the keeper as leader')
   })
 
-  describe.each(isThorough ? [1, 2, 3, 5] : [1, 2, 3])('with %i browsers', (count) => {
+  describe.each(isThorough ? [1, 2, 3, 5] : [2])('with %i browsers', (count) => {
     it.each([
       ['leave', 500, (tab: SimTab) => tab.close()],
       ['fall silent', lease + 1_500, (tab: SimTab) => tab.freeze(3_600_000)],
@@ -86,7 +86,7 @@ describe('[M7] a keeper', () => {
     })
   })
 
-  it.each(everyNth([0, 40, 400], 2))(
+  it.each(everyNth([0, 40, 400], 3, 2))(
     'goes on if the last browser closes as soon as its members no longer list the other, with disks that stall %i ms',
     async (stallMs) => {
       const story = new KeptRoom(`listed ${stallMs}`)
@@ -132,23 +132,26 @@ describe('[M7] a keeper', () => {
       expect(await story.keysOf(next)).toEqual(['last night', 'morning'])
     })
 
-    it('gives its last state to a browser that had left before, and after its own restart', async () => {
-      const story = new KeptRoom('returns')
-      const [ann, bob, cat] = (await story.gather(3)) as [SimTab, SimTab, SimTab]
-      cat.close()
-      await story.pass(1_000)
-      await story.write(ann, 'last night')
-      await story.pass(500)
-      for (const tab of [ann, bob, story.keeper]) tab.crash()
-      story.keeper.reload()
-      cat.reload()
-      await story.pass(2_000)
-      expect(await story.keysOf(cat, 'local')).toEqual(['last night'])
-      bob.reload()
-      await story.write(cat, 'morning', 2 * lease)
-    })
+    it.runIf(isThorough)(
+      'gives its last state to a browser that had left before, and after its own restart',
+      async () => {
+        const story = new KeptRoom('returns')
+        const [ann, bob, cat] = (await story.gather(3)) as [SimTab, SimTab, SimTab]
+        cat.close()
+        await story.pass(1_000)
+        await story.write(ann, 'last night')
+        await story.pass(500)
+        for (const tab of [ann, bob, story.keeper]) tab.crash()
+        story.keeper.reload()
+        cat.reload()
+        await story.pass(2_000)
+        expect(await story.keysOf(cat, 'local')).toEqual(['last night'])
+        bob.reload()
+        await story.write(cat, 'morning', 2 * lease)
+      },
+    )
 
-    it("goes on with a visitor that has chosen 'continue'", async () => {
+    it.runIf(isThorough)("goes on with a visitor that has chosen 'continue'", async () => {
       const { story, ann } = await deserted('continued')
       const next = story.visit({ partition: 'continue' })
       await story.write(next, 'morning', lease + 8_000)
@@ -159,7 +162,7 @@ describe('[M7] a keeper', () => {
     })
   })
 
-  it.each(everyNth([1, 2, 3], 2))('says goodbye: %i browsers go on, and it catches up later', async (count) => {
+  it.each(everyNth([1, 2, 3], 3))('says goodbye: %i browsers go on, and it catches up later', async (count) => {
     const story = new KeptRoom(`goodbye ${count}`)
     const tabs = await story.gather(count)
     await story.settle(story.keeper.page.release())
@@ -169,7 +172,7 @@ describe('[M7] a keeper', () => {
     expect(await story.keysOf(story.keeper)).toEqual(['meanwhile'])
   })
 
-  it.each(everyNth([2, 3, 4], 2))('crashes: %i browsers go on', async (count) => {
+  it.each(everyNth([2, 3, 4], 3))('crashes: %i browsers go on', async (count) => {
     const story = new KeptRoom(`crash ${count}`)
     const [ann] = await story.gather(count)
     story.keeper.crash()

@@ -27,7 +27,7 @@ const stories: Omit<Goodbye, 'latency'>[] = [
   { browsers: 4, keeper: false, who: 'all but one', how: 'leave', during: 'join' },
 ]
 
-it.each(stories.map((goodbye) => [describeGoodbye(goodbye), goodbye] as const))(
+it.each(everyNth(stories, 8).map((goodbye) => [describeGoodbye(goodbye), goodbye] as const))(
   '[M2, M8] %s: the room goes on',
   async (_name, goodbye) => {
     const stuck = []
@@ -43,7 +43,7 @@ it.each(stories.map((goodbye) => [describeGoodbye(goodbye), goodbye] as const))(
 
 describe('[M8] leave()', () => {
   // A voter is silent once its disk has stood still for 3 s (F3). Before that it answers, but no vote of it is durable.
-  it.each([2_000, 3_000, 4_000, 6_000])(
+  it.each(everyNth([2_000, 3_000, 4_000, 6_000], 4, 1))(
     'stays through the elections after a crash, while the disk of the third voter stands still for %i ms',
     async (stallMs) => {
       for (let seed = 0; seed < (isThorough ? 4 : 1); seed++) {
@@ -67,12 +67,18 @@ describe('[M8] leave()', () => {
     await write(story, others[0])
   })
 
-  it.each([
-    ['voter', 1],
-    ['voter', 300],
-    ['learner', 1],
-    ['learner', 300],
-  ])('of a %s whose disk takes %i ms: its next visit reads its last write offline', async (role, stallMs) => {
+  it.each(
+    everyNth(
+      [
+        ['voter', 1],
+        ['voter', 300],
+        ['learner', 1],
+        ['learner', 300],
+      ],
+      4,
+      3,
+    ),
+  )('of a %s whose disk takes %i ms: its next visit reads its last write offline', async (role, stallMs) => {
     const { story, leader, others } = await gather('own write', [1, 1, 1, 1])
     const roleOf = ({ page }: SimTab) => leader.page.members.find(({ peerId }) => peerId === page.peerId)?.role
     const tab = others.find((one) => roleOf(one) === role) as SimTab
@@ -84,7 +90,7 @@ describe('[M8] leave()', () => {
     expect(await story.settle(tab.page.room.store.get('key', { consistency: 'local' }))).toMatchObject({ value: 3 })
   })
 
-  it('ends within its bound if its own disk stands still', async () => {
+  it.runIf(isThorough)('ends within its bound if its own disk stands still', async () => {
     const { story, leader, others } = await gather('own disk', [1, 1, 1])
     for (const disk of others[0].browser.disks.values()) disk.condition.stallMs = 60_000
     await story.settle(others[0].page.room.store.set('own', 1))
@@ -156,11 +162,14 @@ describe('[M8] leave()', () => {
   })
 })
 
-it('[M2] a third peer passes the vote on, when neither the link nor a server carries the goodbye', async () => {
-  const { story, leader, others } = await gather('passed on', [2, 1])
-  const voter = others.find((tab) => tab.browser !== leader.browser) as SimTab
-  story.sim.registrar?.goDown()
-  story.cutOff(leader, [voter])
-  leader.close()
-  await story.until(() => voter.page.room.leader === voter.page.peerId, 100, 'the vote')
-})
+it.runIf(isThorough)(
+  '[M2] a third peer passes the vote on, when neither the link nor a server carries the goodbye',
+  async () => {
+    const { story, leader, others } = await gather('passed on', [2, 1])
+    const voter = others.find((tab) => tab.browser !== leader.browser) as SimTab
+    story.sim.registrar?.goDown()
+    story.cutOff(leader, [voter])
+    leader.close()
+    await story.until(() => voter.page.room.leader === voter.page.peerId, 100, 'the vote')
+  },
+)

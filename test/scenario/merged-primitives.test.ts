@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { defaultSnapshotSizes } from '../../src/host/log/state-machine.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth } from '../thorough.js'
 import { abroad, allInOne, get, lease, night, ready, resetsOf, set, visit } from './apart.js'
 import { Story, withLease } from './story.js'
 
@@ -66,12 +67,18 @@ describe('[N5] a resize in the history that ends', () => {
     expect([await available(office), listedBy(ann)]).toEqual([1, []])
   })
 
-  it.each([
-    ['to another number', 1, false],
-    ['to another number, and the log is compacted', 1, true],
-    ['back to the declared number', 5, false],
-    ['back to the declared number, and the log is compacted', 5, true],
-  ])('is listed if it went %s', async (seed, to, isCompacted) => {
+  it.each(
+    everyNth(
+      [
+        ['to another number', 1, false],
+        ['to another number, and the log is compacted', 1, true],
+        ['back to the declared number', 5, false],
+        ['back to the declared number, and the log is compacted', 5, true],
+      ],
+      4,
+      3,
+    ),
+  )('is listed if it went %s', async (seed, to, isCompacted) => {
     const { story, office, ann, resize, fillLog, part, meet } = await together(seed, isCompacted ? shortLogs : {})
     await resize(office, 3)
     await part()
@@ -91,23 +98,26 @@ describe('[N5] a resize in the history that ends', () => {
     expect(listedBy(ann)).toEqual([])
   })
 
-  it.each([false, true])('is not confused with one from before the split (compacted: %s)', async (isCompacted) => {
-    const made = await together('before', isCompacted ? shortLogs : {})
-    const { story, office, ann, resize, available, fillLog, part, meet } = made
-    await resize(office, 3)
-    if (isCompacted) {
-      await fillLog(office)
-      // Ann's log has just been compacted, so it keeps all entries from the split on.
-      const firstIndex = () => story.hostOf(ann).host.status.firstIndex
-      for (let [before, i] = [firstIndex(), 0]; firstIndex() === before; i++)
-        await set(story, office, 'title', `old ${i}`)
-    }
-    await part()
-    await resize(office, 2)
-    await set(story, ann, 'note', 'new')
-    await meet()
-    expect([await available(ann), listedBy(ann)]).toEqual([2, []])
-  })
+  it.each(everyNth([false, true], 2, 1))(
+    'is not confused with one from before the split (compacted: %s)',
+    async (isCompacted) => {
+      const made = await together('before', isCompacted ? shortLogs : {})
+      const { story, office, ann, resize, available, fillLog, part, meet } = made
+      await resize(office, 3)
+      if (isCompacted) {
+        await fillLog(office)
+        // Ann's log has just been compacted, so it keeps all entries from the split on.
+        const firstIndex = () => story.hostOf(ann).host.status.firstIndex
+        for (let [before, i] = [firstIndex(), 0]; firstIndex() === before; i++)
+          await set(story, office, 'title', `old ${i}`)
+      }
+      await part()
+      await resize(office, 2)
+      await set(story, ann, 'note', 'new')
+      await meet()
+      expect([await available(ann), listedBy(ann)]).toEqual([2, []])
+    },
+  )
 
   it('is listed if a leader that was cut off took it into its fork', async () => {
     const story = new Story('cut off', abroad)
@@ -145,7 +155,7 @@ describe('[N5] a resize in the history that ends', () => {
 })
 
 describe('[N5] a task that is dead-lettered in the history that continues', () => {
-  it.each(['retry(key)', 'retry()', 'retry() and a compacted log', 'a write of the same value'])(
+  it.each(everyNth(['retry(key)', 'retry()', 'retry() and a compacted log', 'a write of the same value'], 4, 2))(
     'is listed after %s in the other one, and writing it gives it new tries',
     async (how) => {
       const made = await together(how, how.includes('compacted') ? shortLogs : {})

@@ -2,6 +2,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { editKey, LimitExceededError, LockLostError, RoomLeftError, type Store } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { distantRoom } from './distant-room.js'
 import { withLease } from './story.js'
 
@@ -69,7 +70,7 @@ describe('[S17] an optimistic view', () => {
     expect(seen).toEqual([1, 10, 11, 2])
   })
 
-  it('counts each click of five people at once, never twice, and never steps back', async () => {
+  it.runIf(isThorough)('counts each click of five people at once, never twice, and never steps back', async () => {
     const { story, leader, followers } = await distantRoom('five', [80, 80, 80, 80])
     const pages = [leader, ...followers].map(({ page: { room } }) => ({
       store: room.store,
@@ -121,22 +122,25 @@ describe('[S18] an edit', () => {
     expect((await story.settle(ann.page.room.locks.query())).held).toEqual([])
   })
 
-  it.each(['holds the lock', 'has changed the value and left'])('is refused if another page %s', async (how) => {
-    const { story, store, other, seen, stored } = await open(how, 'old')
-    const [own, theirs] = [editKey<string>(store, 'k'), editKey<string>(other, 'k')]
-    const states = vi.fn()
-    own.subscribe(states)
-    own.update(() => 'old, Cy')
-    own.update((text) => `${text}!`)
-    theirs.update(() => 'of Ann')
-    if (how !== 'holds the lock') void theirs.finish()
-    expect(await story.settle(own.finish())).toBe(false)
-    expect([states.mock.calls.flat(), own.draft, own.error]).toEqual([['asking', 'refused'], 'old, Cy!', null])
-    expect([await story.settle(theirs.finish()), await stored()]).toEqual([true, 'of Ann'])
-    expect(seen).toEqual(['old', 'old, Cy', 'old, Cy!', 'of Ann'])
-  })
+  it.each(everyNth(['holds the lock', 'has changed the value and left'], 2, 1))(
+    'is refused if another page %s',
+    async (how) => {
+      const { story, store, other, seen, stored } = await open(how, 'old')
+      const [own, theirs] = [editKey<string>(store, 'k'), editKey<string>(other, 'k')]
+      const states = vi.fn()
+      own.subscribe(states)
+      own.update(() => 'old, Cy')
+      own.update((text) => `${text}!`)
+      theirs.update(() => 'of Ann')
+      if (how !== 'holds the lock') void theirs.finish()
+      expect(await story.settle(own.finish())).toBe(false)
+      expect([states.mock.calls.flat(), own.draft, own.error]).toEqual([['asking', 'refused'], 'old, Cy!', null])
+      expect([await story.settle(theirs.finish()), await stored()]).toEqual([true, 'of Ann'])
+      expect(seen).toEqual(['old', 'old, Cy', 'old, Cy!', 'of Ann'])
+    },
+  )
 
-  it('without `resume` is unsure and then lost in an outage, and keeps the draft', async () => {
+  it.runIf(isThorough)('without `resume` is unsure and then lost in an outage, and keeps the draft', async () => {
     const { story, ann, ben, cy, store, seen, stored } = await open('lost')
     const edit = editKey<string>(store, 'k', { resume: false })
     const states = vi.fn()
@@ -172,7 +176,7 @@ describe('[S18] an edit', () => {
     expect([edit.draft, await stored()]).toEqual([6, undefined])
   })
 
-  it.each([0, 60, 120, 300])('is finished by a `leave()` after %i ms', async (after) => {
+  it.each(everyNth([0, 60, 120, 300], 4, 1))('is finished by a `leave()` after %i ms', async (after) => {
     const { story, cy, store, stored } = await open('leave')
     await story.acquire(cy, 'another')
     const edit = editKey<number>(store, 'k')

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth } from '../thorough.js'
 import { abroad, accepted, lease, lineagesOf, resetsOf } from './apart.js'
 import { Story } from './story.js'
 
@@ -45,7 +46,7 @@ describe('[N3] recover()', () => {
     expect(other.token - lock.token).toBeGreaterThan(2 ** 32)
   })
 
-  it.each([0, 1])(
+  it.each(everyNth([0, 1], 2))(
     'brings the two that are left of five into one new history, in which both vote, when survivor %i calls it',
     async (asks) => {
       const { story, rest } = await survivors(`two of five ${asks}`, 5, 2)
@@ -124,7 +125,7 @@ describe('[N3] recover()', () => {
     expect(lineagesOf(tabs).size).toBe(1)
   })
 
-  it.each([0, 500, 1_000])(
+  it.each(everyNth([0, 500, 1_000], 3))(
     'works %i ms after the status says no-quorum, although a peer on a busy machine still counts on the dead leader',
     async (after) => {
       const story = new Story(`a busy peer ${after}`, abroad)
@@ -150,26 +151,29 @@ describe('[N3] recover()', () => {
     },
   )
 
-  it.each([1, 2])('stalls no peer that had agreed, if %i pages call it and it is refused', async (calls) => {
-    const story = new Story('withdrawn', abroad)
-    const tabs = await story.open(1, 1, 1, 1)
-    const leader = story.leaderOf(tabs)
-    const others = tabs.filter((tab) => tab !== leader)
-    // A voter that reaches all peers would take over the lead.
-    await story.settle(Promise.all(others.map((tab) => tab.page.room.setRole('learner'))))
-    await story.until(() => story.sim.leader?.host.status.configuration.voters.length === 1, 30_000, 'one voter')
-    const apart = others.slice(1)
-    story.cutOff(leader, apart)
-    await withoutQuorum(story, apart)
-    const attempts = apart.slice(0, calls).map((tab) => tab.page.room.recover(accepted))
-    await expect(story.settle(Promise.race(attempts))).rejects.toMatchObject({ code: 'conflict' })
-    story.heal()
-    await story.settle(Promise.all(apart.map((tab) => tab.page.room.store.set(tab.name, 'written'))), 2_000)
-    expect(lineagesOf(tabs).size).toBe(1)
-  })
+  it.each(everyNth([1, 2], 2, 1))(
+    'stalls no peer that had agreed, if %i pages call it and it is refused',
+    async (calls) => {
+      const story = new Story('withdrawn', abroad)
+      const tabs = await story.open(1, 1, 1, 1)
+      const leader = story.leaderOf(tabs)
+      const others = tabs.filter((tab) => tab !== leader)
+      // A voter that reaches all peers would take over the lead.
+      await story.settle(Promise.all(others.map((tab) => tab.page.room.setRole('learner'))))
+      await story.until(() => story.sim.leader?.host.status.configuration.voters.length === 1, 30_000, 'one voter')
+      const apart = others.slice(1)
+      story.cutOff(leader, apart)
+      await withoutQuorum(story, apart)
+      const attempts = apart.slice(0, calls).map((tab) => tab.page.room.recover(accepted))
+      await expect(story.settle(Promise.race(attempts))).rejects.toMatchObject({ code: 'conflict' })
+      story.heal()
+      await story.settle(Promise.all(apart.map((tab) => tab.page.room.store.set(tab.name, 'written'))), 2_000)
+      expect(lineagesOf(tabs).size).toBe(1)
+    },
+  )
 
   it('works when the leader of the new history restarts at any moment of it', async () => {
-    for (const after of [0, 1, 3, 10, 30, 100, 300]) {
+    for (const after of everyNth([0, 1, 3, 10, 30, 100, 300], 7, 3)) {
       const { story, rest } = await survivors(`restart after ${after}`, 3, 1)
       const [tab] = rest as [SimTab]
       tab.page.room.recover(accepted).catch(() => {})

@@ -51,15 +51,18 @@ const endings: Record<string, (story: Story, ann: SimTab, bob: SimTab) => Promis
 }
 
 describe('[N12] a page that returns alone', () => {
-  it.each(Object.keys(endings))('has a lock and a write on her own data within 4 s: %s', async (ending) => {
-    const { story, ann, bob } = await meet(ending)
-    await endings[ending]?.(story, ann, bob)
-    const reasons = new Set()
-    const back = visit(story, { ...invited, onWaiting: ({ reason }) => reasons.add(reason) }, ann)
-    const { locks, store } = back.page.room
-    await story.settle(Promise.all([locks.acquire('pen'), store.update('title', (title) => `${title}!`)]), 4_000)
-    expect([await storeOf(story, back), [...reasons]]).toEqual([{ title: 'Monday!' }, ['loading']])
-  })
+  it.each(everyNth(Object.keys(endings), 3))(
+    'has a lock and a write on her own data within 4 s: %s',
+    async (ending) => {
+      const { story, ann, bob } = await meet(ending)
+      await endings[ending]?.(story, ann, bob)
+      const reasons = new Set()
+      const back = visit(story, { ...invited, onWaiting: ({ reason }) => reasons.add(reason) }, ann)
+      const { locks, store } = back.page.room
+      await story.settle(Promise.all([locks.acquire('pen'), store.update('title', (title) => `${title}!`)]), 4_000)
+      expect([await storeOf(story, back), [...reasons]]).toEqual([{ title: 'Monday!' }, ['loading']])
+    },
+  )
 
   it('goes on in a hidden tab without a call, and the console is silent', async () => {
     const { story, ann, bob } = await meet('hidden')
@@ -107,15 +110,18 @@ describe('[N12] a page that returns alone', () => {
     expect(write.error).toMatchObject({ name: 'RoomLeftError', outcomeUnknown: false })
   })
 
-  it.each(['all', 'keepers'] as const)('waits for a keeper that is down, with voters: %s', async (voters) => {
-    const { story, ann } = await meet('keeper', 1)
-    const keeper = await ready(story, story.sim.openTab(Object.assign(story.sim.createKeeper(), { voters })))
-    await story.pass(5_000)
-    await night(story, ann, keeper)
-    const back = visit(story, invited, ann)
-    await story.pass(30_000)
-    expect([back.page.room.status, lineageOf(back)?.epoch]).toEqual(['no-quorum', 0])
-  })
+  it.each(everyNth(['all', 'keepers'] as const, 2, 1))(
+    'waits for a keeper that is down, with voters: %s',
+    async (voters) => {
+      const { story, ann } = await meet('keeper', 1)
+      const keeper = await ready(story, story.sim.openTab(Object.assign(story.sim.createKeeper(), { voters })))
+      await story.pass(5_000)
+      await night(story, ann, keeper)
+      const back = visit(story, invited, ann)
+      await story.pass(30_000)
+      expect([back.page.room.status, lineageOf(back)?.epoch]).toEqual(['no-quorum', 0])
+    },
+  )
 
   it('founds no room from an invitation, until recover() allows that', async () => {
     const { story, ann } = await meet('cleared', 1)
@@ -178,7 +184,7 @@ describe('[N12] the last leaver returns', () => {
   })
 
   const gaps = Array.from({ length: 36 }, (_, i) => i * 100)
-  it.each(everyNth(gaps, 6))('%i ms after the other, whose fork has writes too: all writes arrive', async (gap) => {
+  it.each(everyNth(gaps, 36, 6))('%i ms after the other, whose fork has writes too: all writes arrive', async (gap) => {
     const { story, ann, bob } = await meet(`both ${gap}`)
     ann.close()
     await set(story, bob, 'b', 'x')
@@ -197,12 +203,17 @@ describe('[N12] the last leaver returns', () => {
 })
 
 describe('[N12] during a visit', () => {
-  it.each([
-    [2, 0],
-    [2, 1],
-    [3, 0],
-    [3, 2],
-  ])('a split of 25 s gives no second holder: %i browsers, holder %i', async (count, index) => {
+  it.each(
+    everyNth(
+      [
+        [2, 0],
+        [2, 1],
+        [3, 0],
+        [3, 2],
+      ],
+      3,
+    ),
+  )('a split of 25 s gives no second holder: %i browsers, holder %i', async (count, index) => {
     const { story, tabs } = await meet(`split ${count} ${index}`, count)
     const holder = tabs[index] as SimTab
     const others = tabs.filter((tab) => tab !== holder)
@@ -226,7 +237,7 @@ describe('[N12] during a visit', () => {
   })
 })
 
-it.each(everyNth([1, 2, 3, 4, 5, 6], 6))(
+it.runIf(isThorough).each(everyNth([1, 2, 3, 4, 5, 6], 6))(
   '[N12] three friends add and tick cards on twelve days: seed %i',
   async (seed) => {
     const { story, tabs } = await meet(`friends ${seed}`, 3)

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { ComityError } from '../../src/client/errors.js'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { inTurns, range } from '../thorough.js'
+import { everyNth, inTurns, isThorough, range } from '../thorough.js'
 import { abroad, ready, set, storeOf } from './apart.js'
 import { Story } from './story.js'
 
@@ -77,28 +77,31 @@ async function afterWritesAlone(seed: string) {
 }
 
 describe('[N10] a restored profile', () => {
-  it.each([0, 3, 6])('is a new peer after %i offline visits, and its colleagues get no error', async (visits) => {
-    const team = new Team(`restored ${visits}`)
-    const [bob, ann] = [await team.visit(), await team.visit()]
-    await team.close(ann)
-    const copy = team.backUp(ann)
-    for (let i = 0; i < 4; i++) await team.close(await team.visit(ann.browser))
-    await set(team, bob, 'title', 'later')
-    await team.close(bob)
-    for (let i = 0; i < visits; i++) await team.close(team.sim.openTab(copy))
-    await team.visit(bob.browser)
+  it.each(everyNth([0, 3, 6], 3, 2))(
+    'is a new peer after %i offline visits, and its colleagues get no error',
+    async (visits) => {
+      const team = new Team(`restored ${visits}`)
+      const [bob, ann] = [await team.visit(), await team.visit()]
+      await team.close(ann)
+      const copy = team.backUp(ann)
+      for (let i = 0; i < 4; i++) await team.close(await team.visit(ann.browser))
+      await set(team, bob, 'title', 'later')
+      await team.close(bob)
+      for (let i = 0; i < visits; i++) await team.close(team.sim.openTab(copy))
+      await team.visit(bob.browser)
 
-    const restored = await team.visit(copy)
+      const restored = await team.visit(copy)
 
-    const { peerId } = restored.page
-    expect(peerId).not.toBe(ann.page.peerId)
-    expect(restored.page.room.user).not.toBe(ann.page.room.user)
-    await team.acquire(restored, 'doc')
-    expect(await storeOf(team, restored)).toEqual({ title: 'later' })
-    expect([team.errors, copy.merges?.unmerged ?? []]).toEqual([[], []])
-    await team.close(restored)
-    expect((await team.visit(copy)).page.peerId).toBe(peerId)
-  })
+      const { peerId } = restored.page
+      expect(peerId).not.toBe(ann.page.peerId)
+      expect(restored.page.room.user).not.toBe(ann.page.room.user)
+      await team.acquire(restored, 'doc')
+      expect(await storeOf(team, restored)).toEqual({ title: 'later' })
+      expect([team.errors, copy.merges?.unmerged ?? []]).toEqual([[], []])
+      await team.close(restored)
+      expect((await team.visit(copy)).page.peerId).toBe(peerId)
+    },
+  )
 
   const seeds = inTurns([0], range(20), 5)
   it.each(seeds)(
@@ -127,7 +130,7 @@ describe('[N10] a restored profile', () => {
     await expectMerged(restored)
   })
 
-  const steps = inTurns([0, 15, 30], range(60, 0, 4), 7)
+  const steps = inTurns(isThorough ? [0, 15, 30] : [15], range(60, 0, 4), 7)
   it.each(steps)('loses none of that in a crash %i events after it has heard', async (events) => {
     const { team, restored, expectMerged } = await afterWritesAlone(`crash ${events}`)
     let passed = 0
@@ -148,11 +151,17 @@ describe.each(inTurns([0], range(10), 5))('[N11] a backup of an open room (%i)',
     expect(asked.filter(({ at }) => at !== null)).toHaveLength(1)
   }
 
-  it.each([
-    { tabs: 1, writesAlone: 0 },
-    { tabs: 1, writesAlone: 40 },
-    { tabs: 3, writesAlone: 1 },
-  ])(
+  it.each(
+    everyNth(
+      [
+        { tabs: 1, writesAlone: 0 },
+        { tabs: 1, writesAlone: 40 },
+        { tabs: 3, writesAlone: 1 },
+      ],
+      3,
+      1,
+    ),
+  )(
     'counts as a copy if its $tabs tabs were the only voters, after $writesAlone writes alone',
     async ({ tabs, writesAlone }) => {
       const team = new Team(`open ${seed}`)
@@ -186,7 +195,7 @@ describe.each(inTurns([0], range(10), 5))('[N11] a backup of an open room (%i)',
     },
   )
 
-  it.each(['at once', 'later'])(
+  it.each(everyNth(['at once', 'later'], 2, 1))(
     'loses no write by a majority with a voter that was behind: the third returns %s',
     async (when) => {
       const team = new Team(`three ${seed}`)

@@ -2,6 +2,7 @@ import { describe, expect, it, vi } from 'vitest'
 import type { Room } from '../../src/client/room.js'
 import type { Permit } from '../../src/client/semaphore/permit.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { abroad, allInOne, lineagesOf, night, ready, set, visit } from './apart.js'
 import { Story } from './story.js'
 
@@ -160,7 +161,7 @@ describe('[T1] a wrong clock', () => {
   })
 })
 
-describe('[T1] tokens follow the clock', () => {
+describe.runIf(isThorough)('[T1] tokens follow the clock', () => {
   it('without an entry in an idle room, or before a write that can grant nothing', async () => {
     const story = new Story('idle', abroad)
     const [ann] = (await story.open(1, 1)) as [SimTab, SimTab]

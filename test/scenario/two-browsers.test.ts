@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { Surgery } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { keepingOldVote } from '../simulation/planted-in-page.js'
+import { isThorough } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 const lease = 5_000
@@ -191,7 +192,7 @@ describe('[M2] two browsers', () => {
     expect(story.sim.leader).toBeNull()
   })
 
-  it('[M2] the checkers fail a page that keeps the vote which it reported as destroyed', async () => {
+  it.runIf(isThorough)('[M2] the checkers fail a page that keeps the vote which it reported as destroyed', async () => {
     await expect(alone('alone', { port: keepingOldVote })).rejects.toMatchObject({ rule: 'leader-completeness' })
   })
 })

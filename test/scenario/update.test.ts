@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { LimitExceededError, OutcomeUnknownError, type Store, UpdateRefusedError } from '../../src/index.js'
 import { defaultSettings } from '../../src/machine/settings.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { everyNth } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { distantRoom } from './distant-room.js'
 import type { Story } from './story.js'
 
@@ -35,16 +35,19 @@ function keepUpdating(story: Story, tab: SimTab): { readonly count: () => number
 }
 
 describe('without contention', () => {
-  it.each([2, 3])('takes one round trip and one call of the function among %i voters', async (voters) => {
-    const { story, leader, followers, tripsOf } = await distantRoom('alone', Array(voters - 1).fill(roundTrip))
-    const store = storeOf(followers[0] as SimTab)
-    const change = vi.fn(increment)
-    for (let i = 0; i < 3; i++)
-      expect(await tripsOf(() => store.update<number>('k', change), roundTrip)).toBeLessThan(1.2)
-    expect(change.mock.calls).toEqual([[undefined], [1], [2]])
-    const written = await story.settle(store.update<number>('k', increment))
-    expect(written).toEqual({ ...(await story.settle(storeOf(leader).get('k'))), value: 4 })
-  })
+  it.each(everyNth([2, 3], 2, 1))(
+    'takes one round trip and one call of the function among %i voters',
+    async (voters) => {
+      const { story, leader, followers, tripsOf } = await distantRoom('alone', Array(voters - 1).fill(roundTrip))
+      const store = storeOf(followers[0] as SimTab)
+      const change = vi.fn(increment)
+      for (let i = 0; i < 3; i++)
+        expect(await tripsOf(() => store.update<number>('k', change), roundTrip)).toBeLessThan(1.2)
+      expect(change.mock.calls).toEqual([[undefined], [1], [2]])
+      const written = await story.settle(store.update<number>('k', increment))
+      expect(written).toEqual({ ...(await story.settle(storeOf(leader).get('k'))), value: 4 })
+    },
+  )
 
   it('runs the updates of one key in the order of their calls, past one that fails', async () => {
     const { story, far, stored } = await nearAndFar('in order')
@@ -116,7 +119,7 @@ describe('with contention', () => {
     expect(await story.settle(near.page.room.locks.query())).toEqual({ held: [], pending: [] })
   })
 
-  it('a page is back at one round trip once the other has stopped', async () => {
+  it.runIf(isThorough)('a page is back at one round trip once the other has stopped', async () => {
     const { story, near, far } = await nearAndFar('calm again')
     // A turn's release follows its write, and may be applied later than the page's next read.
     const { connection } = far.page
@@ -134,7 +137,7 @@ describe('with contention', () => {
     expect(farLoop.count() - count).toBeGreaterThanOrEqual(9)
   })
 
-  it('a page that is cut off in its turn delays the others for less than its lease', async () => {
+  it.runIf(isThorough)('a page that is cut off in its turn delays the others for less than its lease', async () => {
     const { story, leader, near, far } = await nearAndFar('frozen turn')
     const loop = keepUpdating(story, near)
     await story.pass(roundTrip)
@@ -147,7 +150,7 @@ describe('with contention', () => {
     await story.until(() => loop.count() > count + 2, defaultSettings.timing.lease / 3)
   })
 
-  it('goes on without a turn in a room that has no lock left', async () => {
+  it.runIf(isThorough)('goes on without a turn in a room that has no lock left', async () => {
     const settings = { ...defaultSettings, limits: { ...defaultSettings.limits, locks: 1 } }
     const { story, near, far, stored } = await nearAndFar('no lock', roundTrip, { settings })
     await story.acquire(near, 'the only one')
@@ -161,7 +164,7 @@ describe('with contention', () => {
   })
 })
 
-it.each(everyNth([0, 20, 45, 55, 80], 2))(
+it.each(everyNth([0, 20, 45, 55, 80], 5, 2))(
   'is applied once if the leader crashes %i ms after the call',
   async (delay) => {
     const { story, leader, followers } = await distantRoom('crash', [roundTrip, roundTrip])

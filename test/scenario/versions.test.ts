@@ -8,6 +8,7 @@ import { readByte, readTime, writeByte, writeTime } from '../../src/shared/bytes
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { isBefore, type Release, releases } from '../released/builds.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 const lease = 5_000
@@ -162,7 +163,7 @@ describe('[F1] neighbouring versions', () => {
     await lockEach(story, [old])
   })
 
-  it('a peer that can speak with only some of the members joins', async () => {
+  it.runIf(isThorough)('a peer that can speak with only some of the members joins', async () => {
     const codes = new Codes()
     const story = new Story('between', codes.options)
     const wide = { protocol: [...protocol, new Next()] as const }
@@ -189,7 +190,7 @@ describe('[F1] earlier releases', () => {
   const refused = { name: 'IncompatiblePeerError' }
   const old = codeOf('0.12.0')
 
-  describe.each(['0.2.0', '0.4.0', '0.12.0'] as const)('a peer of %s', (release) => {
+  describe.each(everyNth(['0.2.0', '0.4.0', '0.12.0'] as const, 3, 2))('a peer of %s', (release) => {
     it.each([
       ['joins a room of today', {}, codeOf(release)],
       ['has a room that a peer of today joins', codeOf(release), {}],
@@ -206,7 +207,7 @@ describe('[F1] earlier releases', () => {
     })
   })
 
-  it.each(['0.2.0', '0.12.0'] as const)(
+  it.each(everyNth(['0.2.0', '0.12.0'] as const, 2))(
     'the pages of a room of %s reload one after the other: it has its data, and its machine rises',
     async (release) => {
       const codes = new Codes()
@@ -225,7 +226,7 @@ describe('[F1] earlier releases', () => {
     },
   )
 
-  it('a page that reaches a member but cannot speak with the leader fails', async () => {
+  it.runIf(isThorough)('a page that reaches a member but cannot speak with the leader fails', async () => {
     const codes = new Codes()
     const story = new Story('old leader', codes.options)
     const wide = { protocol: [...protocol, new Next()] as const }
@@ -236,7 +237,7 @@ describe('[F1] earlier releases', () => {
     await lockEach(story, tabs)
   })
 
-  it('a page that needs the vote of an older page fails, also if that one waits too', async () => {
+  it.runIf(isThorough)('a page that needs the vote of an older page fails, also if that one waits too', async () => {
     const codes = new Codes()
     const story = new Story('both wait', codes.options)
     const tabs = await codes.open(story, old, old, old)
@@ -313,7 +314,7 @@ describe('[F5] the version of the machine', () => {
     await lockEach(story, tabs)
   })
 
-  it.each(['0.2.0', '0.3.0', '0.8.0', '0.12.0'] as const)(
+  it.each(everyNth(['0.2.0', '0.3.0', '0.8.0', '0.12.0'] as const, 4, 3))(
     'is the newest for the first calls in a stored room of %s, while a member is away',
     async (release) => {
       const codes = new Codes()

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { OutcomeUnknownError, type Room, RoomLeftError, StaleFenceError } from '../../src/index.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth } from '../thorough.js'
 import { distantRoom } from './distant-room.js'
 import { withLease } from './story.js'
 
@@ -91,8 +92,8 @@ const absences = {
   },
 }
 
-describe.each(Object.entries(absences))('[S2] a page that %s', (_name, { go, back }) => {
-  it.each(['the log', 'a snapshot'])(
+describe.each(everyNth(Object.entries(absences), 2, 1))('[S2] a page that %s', (_name, { go, back }) => {
+  it.each(everyNth(['the log', 'a snapshot'], 2, 1))(
     'learns the outcome of each write by %s, whenever the link has ended',
     async (by) => {
       const three = await roomOfThree(by)

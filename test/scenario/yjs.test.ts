@@ -10,7 +10,7 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
 import { ComityProvider, type ProviderOptions } from '../../src/yjs/index.js'
 import { changed, cut } from '../damage.js'
-import { everyNth, inTurns, range } from '../thorough.js'
+import { everyNth, inTurns, isThorough, range } from '../thorough.js'
 import { metricsOf, Story } from './story.js'
 
 /** A page with a document. */
@@ -133,7 +133,7 @@ describe('a Yjs document', () => {
     expect(events).toEqual(['connected', [true, 6], 'disconnected', [false, 6]])
   })
 
-  it.each(['insertion', 'deletion'])(
+  it.each(everyNth(['insertion', 'deletion'], 2, 1))(
     'spreads the last %s of a dying page from the one page that has it',
     async (edit) => {
       const { story, ann, bob, eve } = await threeEditors(edit)
@@ -150,7 +150,7 @@ describe('a Yjs document', () => {
     },
   )
 
-  it.each(inTurns([0], range(20), 7))('becomes equal after links broke, seed %i', async (seed) => {
+  it.runIf(isThorough).each(inTurns([0], range(20), 7))('becomes equal after links broke, seed %i', async (seed) => {
     const { story, editors } = await threeEditors(`storm ${seed}`)
     const prng = story.sim.world.prng.fork('storm')
     for (let step = 0; step < 150; step++) {
@@ -167,7 +167,7 @@ describe('a Yjs document', () => {
     expect(editors.flatMap(({ errors }) => errors)).toEqual([])
   })
 
-  it.each(everyNth(['direct', 'carried'], 2, 1))(
+  it.runIf(isThorough).each(everyNth(['direct', 'carried'], 2, 1))(
     'of 10 MB comes once, %s and over a cut, while locks and cursors go on',
     async (way) => {
       const { story, tabs } = await threeBrowsers(`large ${way}`)
@@ -196,7 +196,7 @@ describe('a Yjs document', () => {
     },
   )
 
-  it('merges the updates for a page that lags', async () => {
+  it.runIf(isThorough)('merges the updates for a page that lags', async () => {
     const { story, editors, ann, bob } = await threeEditors('lag')
     const updated = vi.fn()
     bob.doc.on('update', updated)
@@ -207,7 +207,7 @@ describe('a Yjs document', () => {
     expect(ann.errors).toEqual([])
   })
 
-  it('waits while its page has too many unsettled messages', async () => {
+  it.runIf(isThorough)('waits while its page has too many unsettled messages', async () => {
     const { story, editors, ann, bob } = await threeEditors('full')
     bob.tab.page.room.channel('other').listen(() => {})
     await story.pass(500)
@@ -317,7 +317,7 @@ describe('bad input', () => {
     expect(editors.map(({ text }) => text.toString())).toEqual(Array(3).fill('goes on'))
   })
 
-  it('cut and changed updates raise nothing but ChannelErrors', async () => {
+  it.runIf(isThorough)('cut and changed updates raise nothing but ChannelErrors', async () => {
     const { story, ann, bob } = await threeEditors('changed')
     const valid = fc.string({ minLength: 1 }).map((text) => {
       const doc = new Y.Doc()

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import { CoverageTable } from '../../src/simulation/doubles/coverage.js'
-import { isThorough } from '../thorough.js'
+import { isThorough, range } from '../thorough.js'
 import { branches, faults } from './coverage.js'
 import { defects } from './faults/minority.js'
 import { drawPlan } from './plan.js'
@@ -9,7 +9,7 @@ import { runSeed } from './run.js'
 import { allPrimitives } from './users/workload.js'
 
 /** A seed takes about two seconds of one core. 300 are enough to meet every fault and branch. */
-const seeds = Array.from({ length: isThorough ? 300 : 2 }, (_, i) => i + 1)
+const seeds = isThorough ? range(300, 1) : [2]
 
 async function passes(seed: number): Promise<ReadonlyMap<string, number>> {
   const { violation, tail, coverage } = await runSeed(seed)
@@ -32,7 +32,7 @@ describe('a run', () => {
     },
   )
 
-  it('with a keeper is led by it', async () => {
+  it.runIf(isThorough)('with a keeper is led by it', async () => {
     const { violation, coverage } = await runSeed(1, { keeper: true, chaosMs: 5_000 })
     expect(violation).toBeNull()
     expect(coverage.get('keeper leads')).toBeGreaterThan(0)

@@ -7,6 +7,7 @@ import { ref, watch } from 'vue'
 import { RoomLeftError } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { RecipeStory, threeTabs } from '../recipes/harness.js'
+import { isThorough } from '../thorough.js'
 
 const valuesOf = ({ page }: SimTab, name: string) => page.room.variable(name).versions.map(({ value }) => value)
 
@@ -169,7 +170,7 @@ it('`synced` needs no other peer, and `loaded` and `synced` reject after `leave(
   for (const one of [...waiting, room.variable('y').synced]) await expect(one).rejects.toThrow(RoomLeftError)
 })
 
-it('a watch ends once its subscribers are gone and the app cannot read it any more', async () => {
+it.runIf(isThorough)('a watch ends once its subscribers are gone and the app cannot read it any more', async () => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
   const { story, a, b } = await threeTabs('watches')

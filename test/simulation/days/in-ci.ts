@@ -1,16 +1,16 @@
 /** The days that CI runs. */
 import { expect, it } from 'vitest'
-import { inTurns, range } from '../../thorough.js'
+import { inTurns, isThorough, range } from '../../thorough.js'
 import { type DayOptions, runDay } from './day.js'
 
 /** The days of a couple. One takes about 5 s of CPU time. */
-const seeds = inTurns([1001, 1002], range(100, 1001), 7)
+const seeds = inTurns(isThorough ? [1001, 1002] : [], range(100, 1001), 7)
 /** The number of files `days-N.test.ts`. Vitest gives each file to one worker. */
 const parts = 3
 
 const days: readonly (DayOptions & { readonly seed: number })[] = [
   ...seeds.map((seed) => ({ party: 2, seed })),
-  { party: 5, seed: 2001 },
+  ...(isThorough ? [{ party: 5, seed: 2001 }] : []),
   // A frozen page's write is only in the log of a closed tab. A sole voter returns to a learner that has forked.
   { seed: 41028 },
   // A returning page could carry the copy of a holder that is in a gap.
