@@ -134,6 +134,7 @@ export const onlyInAllFiles: readonly string[] = [
   'src/mailbox/witness/draft-phases.test.ts',
   'src/node/removal-sweep.test.ts',
   'src/records/random-accounts.test.ts',
+  'src/records/random-apps.test.ts',
   'src/records/random.test.ts',
   'src/reducer/model.test.ts',
   'test/node/damaged-updates.test.ts',
