@@ -320,12 +320,15 @@ export class PermitLostError extends ComityError {
   }
 }
 
-/** This page does not take part in the barrier any more. It can call `join()` again. */
+/**
+ * This page does not take part in the barrier any more. The reason is `revoked` if the barrier was deleted. The page
+ * can call `join()` again.
+ */
 export class PartyLostError extends ComityError {
   override readonly name = 'PartyLostError'
-  readonly reason: PermitLossReason
+  readonly reason: PermitLossReason | 'revoked'
 
-  constructor(name: string, reason: PermitLossReason) {
+  constructor(name: string, reason: PermitLossReason | 'revoked') {
     super('lock-lost', `the party in the barrier ${JSON.stringify(name)} was lost: ${reason}`)
     this.reason = reason
   }
@@ -387,6 +390,15 @@ export class BarrierBrokenError extends ComityError {
     this.phase = phase
     this.arrived = arrived
     this.missing = missing
+  }
+}
+
+/** A page has deleted the barrier at which this call waited. A further call would begin a new barrier of that name. */
+export class BarrierDeletedError extends ComityError {
+  override readonly name = 'BarrierDeletedError'
+
+  constructor(message: string) {
+    super('barrier-deleted', message)
   }
 }
 

@@ -80,6 +80,7 @@ const ofBarriers: fc.Arbitrary<Command> = fc.oneof(
     ...mixed,
     cast: fc.record({ call: name, withdrawn: names }),
   }),
+  fc.record({ type: fc.constant('barrier.delete' as const), name }),
   fc.record({ type: fc.constant('barrier.withdraw' as const), name, call: name }),
   fc.record({
     type: fc.constant('barrier.carry' as const),

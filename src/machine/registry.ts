@@ -2,6 +2,7 @@ import * as v from 'valibot'
 import { byLiteral } from '../shared/by-literal.js'
 import { ballot } from './ballot/ballot.js'
 import { barrier } from './barrier/barrier.js'
+import { barrierNames } from './barrier/view.js'
 import { calendar } from './calendar/calendar.js'
 import type { Command, SessionId } from './command.js'
 import { counter } from './counter/counter.js'
@@ -100,9 +101,10 @@ export function holdsFence(state: MachineState, fence: FenceCheck, session: Sess
 
 /**
  * The thing with this name in that primitive, as a page observes it: plain data, or null if it does
- * not exist.
+ * not exist. The primitive `barriers` has the names of all barriers.
  */
 export function viewOf(state: MachineState, primitive: string, name: string): unknown {
+  if (primitive === 'barriers') return barrierNames(state)
   return byName.get(primitive)?.view?.(state, name) ?? null
 }
 

@@ -1,5 +1,6 @@
 import { useCallback, useEffect, useMemo, useState } from 'react'
 import type { BarrierOptions, BarrierView, Revealed } from '../client/barrier.js'
+import { BarrierDeletedError } from '../client/errors.js'
 import type { Value } from '../shared/value.js'
 import { contentOf } from './content.js'
 import { useRoomFor } from './context.js'
@@ -17,8 +18,8 @@ export interface Turn<V> extends BarrierView<undefined, V> {
 }
 
 /**
- * Has a place at a barrier of the provider's room while the component is mounted, and takes it again after a sleep or a
- * merge. The barrier counts users, and has no time-out unless `options` give one. In a room of `openRoom`, a value
+ * Has a place at a barrier of the provider's room while the component is mounted, and takes it again after a sleep, a
+ * merge or the barrier's deletion. The barrier counts users, and has no time-out unless `options` give one. In a room of `openRoom`, a value
  * that `ready` has given outlasts the page.
  *
  * Throws `MissingProviderError`, and as `room.barrier` does.
@@ -31,8 +32,8 @@ export function useBarrier<V = Value>(name: string, options: Omit<BarrierOptions
   )
   const { state, error, retry } = useHold((signal) => barrier.join({ signal, whenNoQuorum: 'wait' }), [barrier])
   useEffect(() => {
-    if (state === 'lost') retry()
-  }, [state, retry])
+    if (state === 'lost' || error instanceof BarrierDeletedError) retry()
+  }, [state, error, retry])
 
   const [failure, setFailure] = useState<{ readonly barrier: unknown; readonly error: unknown } | null>(null)
   const ready = useCallback(

@@ -34,6 +34,7 @@ export const failureCodes = [
   'update-refused',
   'conflict',
   'barrier-broken',
+  'barrier-deleted',
   'not-acknowledged',
   'ice-servers',
   'internal',

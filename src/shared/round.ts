@@ -3,15 +3,18 @@
 /** Two histories can each have a phase 7, but their phases 6 have passed with different seeds. */
 export interface Round {
   readonly phase: number
-  /** The seed of the phase before, or 0 in the first phase. */
+  /** The seed of the phase before. In the first phase: how often a barrier of this name was deleted. */
   readonly after: number
 }
 
 /** The open phase of a barrier or of its view. One that does not exist is in its first phase. */
 export function openRound(
-  barrier: { readonly phase: number; readonly last: { readonly seed?: number } | null } | null | undefined,
+  barrier:
+    | { readonly phase: number; readonly last: { readonly seed?: number } | null; readonly generation?: number }
+    | null
+    | undefined,
 ): Round {
-  return { phase: barrier?.phase ?? 1, after: barrier?.last?.seed ?? 0 }
+  return { phase: barrier?.phase ?? 1, after: barrier?.last?.seed ?? barrier?.generation ?? 0 }
 }
 
 export function isSameRound(one: Round, other: Round): boolean {

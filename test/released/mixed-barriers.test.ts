@@ -1,6 +1,7 @@
 /** Pages of the previous release and of today run one app's code for a barrier. Today's room has the defaults of `openRoom`. */
 import { describe, expect, it } from 'vitest'
 import { peerOf } from '../../src/client/entry-peer.js'
+import { IncompatiblePeerError } from '../../src/client/errors.js'
 import type { BarrierOptions, Room } from '../../src/index.js'
 import { Trace } from '../../src/simulation/doubles/trace.js'
 import { World } from '../../src/simulation/doubles/world.js'
@@ -56,5 +57,14 @@ describe.runIf(isInHistory(previousRelease))(`[F5][S19] a page of ${previousRele
       expect(await settle(ballots.propose('k', 1))).toMatchObject({ outcome: 'accepted', votes: { length: 2 } })
     expect(await play(ann, ben)).toEqual([1, 1])
     expect(await settle(ann.metrics())).toMatchObject({ role: 'leader', machineVersion: 10 })
+  })
+
+  it.each(['old', 'join'] as const)('keeps a barrier from being deleted, if the page of `%s` leads', async (leads) => {
+    const { open, play, settle } = await planRoom({})
+    const pages = [await open('ann', leads), await open('ben', leads === 'old' ? 'join' : 'old')] as const
+    const room = pages[leads === 'old' ? 1 : 0]
+    await play(...pages)
+    await expect(settle(room.barrier('b', { parties: 2 }).delete())).rejects.toBeInstanceOf(IncompatiblePeerError)
+    expect([await settle(room.barriers()), await play(...pages)]).toEqual([['b'], [2, 2]])
   })
 })

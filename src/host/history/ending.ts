@@ -2,6 +2,7 @@
 import type { EndedStore } from '../../contract/merges.js'
 import type { Losses, Shared } from '../../contract/messages.js'
 import { barrier } from '../../machine/barrier/barrier.js'
+import { existing } from '../../machine/barrier/deleted.js'
 import { encodeMachine, type MachineState } from '../../machine/machine.js'
 import { queue } from '../../machine/queue/queue.js'
 import type { Lineage } from '../../storage/storage.js'
@@ -75,7 +76,7 @@ export function leaveHistory(
     tasks,
   }
   const dropped = {
-    barriers: [...barrier.in(logged).keys()],
+    barriers: existing(barrier.in(logged)).map(({ name }) => name),
     tasks,
     lockDelays: [...logged.locks.resources.values()].flatMap(({ name, delays }) => (delays ? name : [])),
   }

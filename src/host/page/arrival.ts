@@ -5,7 +5,7 @@
  */
 import type { LockHandle } from '../../contract/messages.js'
 import type { BarrierCommand } from '../../machine/barrier/commands.js'
-import { missed } from '../../machine/barrier/missed.js'
+import { deletedRound, missed } from '../../machine/barrier/missed.js'
 import type { Barrier, Barriers, Seat } from '../../machine/barrier/state.js'
 import type { Outcome } from '../../machine/outcome.js'
 import { longestLease } from '../../machine/session/view.js'
@@ -107,7 +107,7 @@ export class Arrival {
     else if (stragglers && ![...stragglers.verdict.arrived, ...stragglers.told].includes(this.#name))
       this.#session.submit(this.#wait, options)
     else if (isOpen) this.#joinAndArrive(options)
-    else options.settle(this.#counted() ?? this.#missed())
+    else options.settle(deletedRound(this.#barrier, this.note()) ?? this.#counted() ?? this.#missed())
   }
 
   /** The last verdict, if it has the phase of this vote, its user and its value. */

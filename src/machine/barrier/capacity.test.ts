@@ -1,10 +1,13 @@
 import { describe, expect, it } from 'vitest'
+import { errorOf } from '../../client/error-of.js'
 import { openRound } from '../../shared/round.js'
+import type { Failed } from '../define.js'
 import { decodeMachine } from '../machine.js'
 import { AnsweringRoom } from '../test-answers.js'
 import { barrier } from './barrier.js'
 import { keptRounds } from './capacity.js'
-import { barrierBytesMax, lingeringMax, rememberedMax, storedBarriersMax } from './limits.js'
+import { barrierBytesMax, deletedBarriersMax, lingeringMax, rememberedMax, storedBarriersMax } from './limits.js'
+import { barrierNames } from './view.js'
 
 const options = { parties: 1, share: null, timeout: null, stages: [], count: 'users', mixed: true } as const
 const refused = (limit: string) => ({ failure: { code: 'limit-exceeded', details: { limit } } })
@@ -33,6 +36,10 @@ class Games extends AnsweringRoom<'ann' | 'ben'> {
     return this.told('ben', this.send('ben', { type: 'barrier.carry', ...options, name, parties: 2, round }))
   }
 
+  delete(name: string): void {
+    this.send('ann', { type: 'barrier.delete', name })
+  }
+
   /** Copies that barrier until the room has so many, which is quicker than playing them. */
   fill(name: string, count: number): void {
     const one = this.all.get(name) ?? expect.fail()
@@ -54,6 +61,35 @@ describe('[S19] a full room', () => {
     expect(games.move('first')).toMatchObject({ phase: 2 })
     expect(games.carry('merged')).toEqual({ type: 'barrier.done' })
     expect(games.all.size).toBe(storedBarriersMax + 1)
+  })
+
+  it('lists its names, and takes a new one for each that is deleted', () => {
+    const games = new Games()
+    games.move('first')
+    games.fill('first', storedBarriersMax)
+    const { failure } = games.move('further') as Failed
+    expect(errorOf(failure).message).toMatch(/room\.barriers\(\).*barrier\.delete\(\)/)
+    expect(barrierNames(games.script.state)).toHaveLength(storedBarriersMax)
+    games.delete('first')
+    games.script.state = decodeMachine(games.bytes())
+    expect(barrierNames(games.script.state)).not.toContain('first')
+    expect(games.move('further')).toMatchObject({ phase: 1 })
+    expect(games.move('first')).toMatchObject(refused('storedBarriers'))
+  })
+
+  it('keeps the generations of its latest deletions, also after a use that it does not remember', () => {
+    const games = new Games()
+    for (const name of ['oldest', 'first']) {
+      games.move(name)
+      games.delete(name)
+    }
+    games.send('ann', { type: 'barrier.wait', name: 'first', parties: 1, share: null, timeout: null, stages: [] })
+    games.carry('first')
+    expect(barrierNames(games.script.state)).toEqual([])
+    games.fill('first', deletedBarriersMax)
+    games.move('last')
+    games.delete('last')
+    expect([games.all.size, games.all.has('oldest')]).toEqual([deletedBarriersMax, false])
   })
 
   it('refuses further bytes, and lets each game go on with moves as large as its last ones', () => {

@@ -4,6 +4,7 @@
  */
 import type { Failed } from '../define.js'
 import { limitExceeded, settingsOf } from '../state.js'
+import { existing, isDeleted } from './deleted.js'
 import { barrierBytesMax, capacitySince, rememberedBytesMax, rememberedMax, storedBarriersMax } from './limits.js'
 import type { BarrierTurn } from './phase.js'
 import type { Barrier, Barriers, RoundRecord } from './state.js'
@@ -21,7 +22,8 @@ export function hasPage({ seats }: Barrier): boolean {
 export function refuseNew({ state, machine }: BarrierTurn, name: string, isMerge: boolean): Failed | null {
   const { barriers } = settingsOf(machine).limits
   const [known, max] = [state.get(name), Math.max(storedBarriersMax, barriers)]
-  if (!known && state.size >= max * (isMerge ? mergeFactor : 1)) {
+  const most = max * (isMerge ? mergeFactor : 1)
+  if ((!known || isDeleted(known)) && state.size >= most && existing(state).length >= most) {
     const message = `the room keeps the phases of ${max} barriers already: go on with one of their names, or in another room`
     return limitExceeded('storedBarriers', max, message)
   }

@@ -1,7 +1,7 @@
 import * as v from 'valibot'
 import type { CommandOf, Shapes } from '../define.js'
 import { bytes, countsUsers, integer, natural, positive } from '../schema.js'
-import { lastingSince } from './limits.js'
+import { deletedSince, lastingSince } from './limits.js'
 
 export const lasting = v.exactOptional(v.literal(true))
 /**
@@ -92,6 +92,13 @@ export const commands = {
     since: lastingSince,
     kind: 'write',
     takes: { ...options, round: roundRecord },
+    gives: { 'barrier.done': {} },
+  },
+  /** Deletes the barrier. Each call that waits there fails, and each party is lost. */
+  'barrier.delete': {
+    since: deletedSince,
+    kind: 'write',
+    takes: { name: v.string() },
     gives: { 'barrier.done': {} },
   },
 } as const satisfies Shapes

@@ -10,7 +10,7 @@ import type { Failed, OutcomeOf } from '../define.js'
 import { keptRounds } from './capacity.js'
 import type { BarrierCommands, Cast } from './commands.js'
 import { callsMax, recentRounds, roundsBytesMax, roundsMax, withdrawnMax } from './limits.js'
-import { missed } from './missed.js'
+import { deletedRound, missed } from './missed.js'
 import type { BarrierTurn } from './phase.js'
 import { seatsIn } from './seats.js'
 import type { Barrier, Barriers, RoundRecord, Seat, Verdict } from './state.js'
@@ -67,6 +67,8 @@ export function answerAgain(
   user: string,
   { call, round }: Cast,
 ): OutcomeOf<BarrierCommands, 'barrier.wait'> | Failed | null {
+  const deleted = round && deletedRound(barrier, round)
+  if (deleted) return deleted
   const rounds = barrier ? keptRounds(barrier) : []
   const own =
     rounds.find(({ calls }) => calls.flat().includes(call)) ??

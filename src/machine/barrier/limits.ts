@@ -23,7 +23,11 @@ export const phaseBytesMax = 256 * 1024
 export const capacitySince = 10
 /** Most barriers of a room, with those that no page has open: one for each day of eleven years. */
 export const storedBarriersMax = 4096
-/** Most bytes of the values of those barriers: half of what a server takes as a room's copy by default. */
+/** The first machine version that deletes a barrier. */
+export const deletedSince = 11
+/** Most deleted barriers whose generations a room keeps: an app may delete all of a full room. */
+export const deletedBarriersMax = storedBarriersMax
+/** Most bytes of the values of the stored barriers: half of what a server takes as a room's copy by default. */
 export const barrierBytesMax = 4 * 1024 * 1024
 /**
  * Most barriers without a page that keep their earlier rounds: the usual limit of those in use. Below `capacitySince`,

@@ -9,6 +9,7 @@ const ids = v.array(v.string())
 export const savedBarriers: v.GenericSchema<unknown, Barrier[]> = v.array(
   v.strictObject({
     name: v.string(),
+    generation: v.exactOptional(positive),
     parties: positive,
     share: v.nullable(positive),
     timeout: v.nullable(positive),

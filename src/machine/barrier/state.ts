@@ -2,7 +2,7 @@ import type { Round } from '../../shared/round.js'
 import type { SessionId } from '../command.js'
 import type { Deadline } from '../deadline.js'
 
-/** The barriers that have parties, expect stragglers or are remembered, by name. */
+/** The barriers that have parties, expect stragglers, are remembered or were deleted, by name. */
 export type Barriers = Map<string, Barrier>
 
 export interface BarrierOptions {
@@ -25,6 +25,8 @@ export interface BarrierOptions {
 
 export interface Barrier extends BarrierOptions {
   readonly name: string
+  /** How often a barrier of this name was deleted (`deleted.ts`). Absent for 0. */
+  readonly generation?: number
   /** The number of the open phase, from 1. */
   phase: number
   /** The fencing token of the open phase. A write under an older one is refused. */

@@ -23,6 +23,7 @@ const stakes: Partial<Record<AnyCommand['type'], Stake>> = {
   'barrier.join': 'win',
   'barrier.arrive': 'win',
   'barrier.wait': 'win',
+  'barrier.delete': 'win',
   'ballot.propose': 'win',
   'queue.take': 'turn',
 }

@@ -171,7 +171,7 @@ export class WaitingWorkStore {
     const [connection, last] = [this.#connection, this.#last]
     if (connection.ended || (last && !isUrgent)) return
     const all = this.storesVotes() ? connection.unsaved.all : []
-    const calls = all.filter(({ command }) => command?.type.startsWith('barrier.'))
+    const calls = all.filter(({ command }) => command?.type === 'barrier.wait' || command?.type === 'barrier.withdraw')
     const chains = joined([...(last ?? []), ...this.chains, ...[...this.#typed.values()].map((one): Chain => [one])])
     const waiting: unknown[] = [...calls, ...chains.flat()]
     // While the room takes the writes, as in an import, none is stored.
