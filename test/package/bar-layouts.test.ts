@@ -130,7 +130,6 @@ it.runIf(isThorough)(
     await ann.evaluate("document.querySelector('dialog').showModal()")
     const ben = await visit(ann.url())
     await enterAs(ben, 'Ben')
-    await expect(statusOf(ben)).toHaveText('Saved')
     await ben.evaluate("room.variable('notes').set('Roof fine. Door broken.')")
     await expect(statusOf(ben)).toHaveText('Saved')
     await ann.context().setOffline(false)

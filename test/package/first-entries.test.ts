@@ -1,7 +1,7 @@
 /** A first visit to a Yjs text, a variable and a game in a room of `roomsOf`, with the script that the plugin puts into the page. */
 import type { BrowserContext, Page } from '@playwright/test'
 import { it } from 'vitest'
-import { expect, holdBack, saved, visit } from './first-visit-app.js'
+import { atRest, expect, holdBack, saved, visit } from './first-visit-app.js'
 import { serveApp } from './served-app.js'
 
 const source = `
@@ -88,8 +88,8 @@ it('[R4, X16] the page asks before any file has come, shows the text without the
   await expect(textOf(again)).toHaveText('Plans for May')
   await expect(again).toHaveTitle('1 listed')
   await expect(again.locator('#game')).toHaveText('ab')
-  await expect.poll(() => again.evaluate(listed)).toEqual(['Trip 2'])
-  await again.evaluate('room.dismiss([room.unmerged.current[0].id])')
+  await expect.poll(() => again.evaluate('title.versions.length')).toBe(1)
+  expect(await again.evaluate(`[title.current, ${listed}]`)).toEqual(['Trip 2', []])
   await saved(again)
   await leave(again)
 
@@ -125,6 +125,38 @@ it('[R4] variables and a game show from the copy, and what she does on it meets 
   await expect.poll(() => bo.evaluate(listed)).toEqual(['Rome 2'])
   expect(await bo.evaluate('[seen.slice(seen.indexOf("Trip 2")), title.versions.length]')).toEqual([['Trip 2'], 1])
 })
+
+it.each(['a first visit', 'a return'])(
+  '[R4] %s replaces the variables of the copy before its worker runs',
+  async (how) => {
+    const [ann, context] = [await annsRoom(), await served.newBrowser()]
+    await ann.evaluate("room.variable('unread').set('his').then(() => {})")
+    await saved(ann)
+    if (how === 'a return') {
+      const before = await visit(context, ann.url())
+      await expect(before.locator('#title')).toHaveText('Trip')
+      await saved(before)
+      await before.evaluate("title.set('hers').then(() => {})")
+      await expect(ann.locator('#title')).toHaveText('hers')
+      await atRest(before)
+      await leave(before)
+      await ann.evaluate("place.set('Oslo').then(() => {})")
+      await saved(ann)
+    }
+    const release = await holdBack(context)
+    const bo = await visit(context, ann.url())
+    await expect(textOf(bo)).toHaveText('Plans')
+    await bo.evaluate("for (const name of ['title', 'place', 'unread']) void room.variable(name).set('early')")
+
+    release()
+    await bo.evaluate('room.ready.then(() => title.synced)')
+    await expect.poll(() => bo.evaluate('room.unsaved.current')).toBe(0)
+    expect(await bo.evaluate(listed)).toEqual([])
+    const values =
+      "['title', 'place', 'unread'].flatMap((name) => room.variable(name).versions.map(({ value }) => value))"
+    for (const page of [ann, bo]) await expect.poll(() => page.evaluate(values)).toEqual(['early', 'early', 'early'])
+  },
+)
 
 it('[X16] the page asks by itself under a policy of its host that forbids the script', async () => {
   const [link, context] = [await annsLink(), await served.newBrowser()]

@@ -9,5 +9,7 @@ export interface FirstCopy {
   readonly store: ReadonlyMap<string, StoreRecord & { readonly session: number | null }>
   /** The versions of all variables, the oldest first. */
   readonly variables: readonly ShownVersion[]
+  /** How many updates of each author those versions include. */
+  readonly clock: ReadonlyMap<string, number>
   readonly documents: readonly (readonly [name: string, updates: readonly Uint8Array[]])[]
 }

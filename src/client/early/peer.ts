@@ -132,8 +132,7 @@ export class EarlyPeer implements SharedRoom, EntryPeer {
     if (connection.ended || this.members.length > 0 || (copy.isOwn && connection.attached)) return
     this.copy = copy
     connection.watches.useCopy((target) => viewOf(copy, target))
-    // On a return the disk may have later versions, and the worker reads those at its start.
-    if (!copy.isOwn) this.variables.useCopy(copy.variables)
+    this.variables.useCopy(copy.variables, copy.clock)
     this.#tellShown(copy)
     const end = (): void => {
       this.copy = undefined

@@ -90,5 +90,6 @@ function firstCopyOf({ content }: Copy): FirstCopy | undefined {
   if (message?.type !== 'delta') return undefined
   const variables = [...message.delta.versions].map(([dot, version]) => ({ ...version, dot }))
   variables.sort((a, b) => a.at - b.at || (a.dot < b.dot ? -1 : 1))
-  return { store: new Map(items.map((item) => [item.key, item])), variables, documents: content.documents }
+  const clock = new Map([...message.delta.clock].map(([author, { number }]) => [author, number]))
+  return { store: new Map(items.map((item) => [item.key, item])), variables, clock, documents: content.documents }
 }
