@@ -131,6 +131,19 @@ it('`useBarrier` waits without a time-out, and takes its place again after a sle
   await mine.until({ phase: 2, isDue: true, error: null })
 })
 
+it("`useBarrier` tells of its barrier's deletion, and takes a place in the new one", async () => {
+  const use = () => useBarrier<number>('vote', { parties: 2 })
+  const [mine, theirs] = [mount(use), mount(use, other)]
+  for (const hook of [mine, theirs]) await hook.until({ isDue: true })
+  void theirs.now().ready(3)
+  await theirs.until({ isDue: false })
+  const late = mount(use, await network.page().join('r', { user: 'Cy' }))
+  await late.until({ parties: [{}, {}, { state: 'next' }] })
+  await own.barrier('vote', { parties: 2 }).delete()
+  await theirs.until({ error: { code: 'barrier-deleted' } })
+  for (const hook of [mine, theirs, late]) await hook.until({ phase: 1, isDue: true, parties: [{}, {}, {}] })
+})
+
 it('a move by `useBarrier` outlasts its page in a room of `openRoom`', async () => {
   const secret = await createSecret('game')
   const pages = [network.page('ann'), network.page('ben')]

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { errorOf } from '../../client/error-of.js'
+import { hasVoted } from '../../host/mail/order.js'
 import { openRound } from '../../shared/round.js'
 import type { Failed } from '../define.js'
 import { decodeMachine } from '../machine.js'
@@ -124,6 +125,14 @@ describe('[S19] a full room', () => {
     games.send('ann', wait)
     expect(games.told('ben', games.send('ben', wait))).toMatchObject({ late: true })
   })
+})
+
+it('[X3] a deletion counts as a vote, and the phases of a deleted barrier do not', () => {
+  const games = new Games()
+  games.move('first')
+  const before = decodeMachine(games.bytes())
+  games.delete('first')
+  expect([hasVoted(games.script.state, before), hasVoted(before, games.script.state)]).toEqual([true, false])
 })
 
 it('[S19] an old game keeps only its last round, whose values a snapshot has once, and a repeated call gets them', () => {
