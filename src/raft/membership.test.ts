@@ -149,6 +149,16 @@ describe('removal', () => {
     expect(raft.commitIndex).toBe(next.raft.lastIndex)
   })
 
+  it('a leader that loses its vote hands over to the voter with the longest log, without a time-out', () => {
+    const cluster = new Cluster({ voters: ['a', 'b', 'c', 'd'] })
+    cluster.raft('a').campaign()
+    cluster.stabilize()
+    cluster.isolate('b')
+    cluster.raft('a').proposeConfiguration(0, configuration(['b', 'c', 'd'], ['a']))
+    cluster.stabilize()
+    expect(cluster.leaders()).toEqual(['c'])
+  })
+
   it('a voter whose removal is not known to be committed can win if only its log can (dissertation 4.2.2)', () => {
     const cluster = new Cluster({ voters: ['a', 'b'] })
     const raft = elect(cluster.raft('a'), ['b'])

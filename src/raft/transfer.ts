@@ -40,6 +40,16 @@ export function handOver(state: RaftState, leading: Leading, progress: Progress)
   send(state, { type: 'timeoutNow', from, to: transfer.to, term })
 }
 
+/**
+ * A leader that has lost its vote cannot wait for a transfer. It tells the voter with the longest
+ * log to campaign, so that the group does not wait for a time-out.
+ */
+export function nameSuccessor(state: RaftState, { progress }: Leading): void {
+  const matchOf = (peerId: PeerId) => progress.get(peerId)?.match ?? 0
+  const to = configurationOf(state.log).voters.reduce((best, next) => (matchOf(next) > matchOf(best) ? next : best))
+  send(state, { type: 'timeoutNow', from: state.peerId, to, term: state.term })
+}
+
 /** The target did not take over within an election time-out, so this leader continues. */
 export function expireTransfer({ clock }: RaftState, leading: Leading): void {
   if (leading.transfer !== null && clock >= leading.transfer.due) leading.transfer = null

@@ -29,3 +29,11 @@ it('[M2, M8] the worker of a leader does not hang if both voters leave during a 
   const goodbye = { browsers: 2, keeper: false, latency: 40, who: 'all', how: 'leave', during: 'election' } as const
   for (let at = 0; at <= 150; at += 10) expect(await goesOn(goodbye, at), `at ${at} ms`).toBe(true)
 })
+
+it.each([
+  ['its heir lacks entries', 720],
+  ['the next leader is about to lose its vote', 1_040],
+])('[M1] five distant browsers go on if the leader reloads while another closes, and %s', async (_name, at) => {
+  const goodbye = { browsers: 5, keeper: false, latency: 160, who: 'leader', how: 'reload', during: 'close' } as const
+  expect(await goesOn(goodbye, at)).toBe(true)
+})

@@ -268,16 +268,16 @@ describe('elections', () => {
       expect(dues).toEqual([T, (4 * T) / 3, (5 * T) / 3].map((due) => 1 + Math.ceil(due)))
     })
 
-    /** The leader `a` is gone, and its last entry has reached only `c`. */
-    const withLaggingHeir = (voters: string[]) => {
+    /** The leader `a` and the `absent` voters are gone, and the last entry has reached only those `ahead`. */
+    const withLaggingHeir = (voters: string[], ahead = ['c'], absent: string[] = []) => {
       const cluster = new Cluster({ voters })
       cluster.raft('a').campaign()
       cluster.stabilize()
-      cluster.filter = ({ to }) => to === 'c'
+      cluster.filter = ({ to }) => ahead.includes(to)
       cluster.raft('a').propose(0, [new Uint8Array(1)])
       cluster.stabilize()
       cluster.node('a').crash()
-      cluster.isolate('a')
+      cluster.isolate('a', ...absent)
       for (const peerId of voters.slice(1)) cluster.raft(peerId).forgetLeader('b')
       cluster.stabilize()
       return cluster
@@ -291,6 +291,20 @@ describe('elections', () => {
     it('of five voters, one that has more entries does not disturb the heir, which wins without it', () => {
       const cluster = withLaggingHeir(['a', 'b', 'c', 'd', 'e'])
       expect(cluster.leaders()).toEqual(['b'])
+      const { term } = cluster.raft('b')
+      cluster.run(4 * T)
+      expect([cluster.leaders(), cluster.raft('c').term]).toEqual([['b'], term])
+    })
+
+    it.each([
+      ['another voter is gone too', ['c'], ['e']],
+      ['two have more entries', ['c', 'd'], []],
+      ['both', ['c', 'd'], ['e']],
+    ])('of five voters, a losing heir is replaced after a third of a time-out: %s', (_name, ahead, absent) => {
+      const cluster = withLaggingHeir(['a', 'b', 'c', 'd', 'e'], ahead, absent)
+      expect(cluster.leaders()).toEqual([])
+      cluster.run(Math.ceil(T / 3))
+      expect(cluster.leaders()).toEqual(['c'])
     })
 
     it('leaders, candidates, learners and peers without a leader ignore that they were named', () => {

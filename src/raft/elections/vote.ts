@@ -44,11 +44,15 @@ export function onVote(state: RaftState, message: MessageOf<'vote'>): void {
 /**
  * M1: the leader's last entries have reached this peer, but not its heir. If the heir cannot win
  * without this peer's vote, waiting for a time-out would only leave the group without a leader.
+ * Otherwise the heir gets a third of one, which is enough to hear that it has won. It may still
+ * lose, since other voters may be gone or refuse it too.
  */
 function replaceHeir(state: RaftState): void {
   const { length: voters } = votersOf(configurationOf(state.log))
   // Neither the old leader nor this peer votes for the heir.
   if (voters - 2 <= voters / 2) campaign(state)
+  // The time-out keeps its length, because it also counts for a leader of this term.
+  else state.elapsed = Math.max(state.elapsed, state.timeout - Math.ceil(state.electionTicks / 3))
 }
 
 /**
@@ -68,12 +72,12 @@ export function onPreVote(state: RaftState, message: MessageOf<'preVote'>): void
 }
 
 /**
- * M5: throttled timers fire together, whatever time-outs were drawn, so the vote would split in
- * every term. After one election of its own, a pre-candidate therefore yields to a rival with a
- * lower id. It does so once in a term for each rival, because the rival may hear no answers.
+ * M5: voters that have refused an heir campaign together, and so do those with throttled timers,
+ * whatever time-outs were drawn. They would split the vote, so a pre-candidate yields to a rival with
+ * a lower id. It does so once in a term for each rival, because the rival may hear no answers.
  */
 function yieldToRival(state: RaftState, rival: PeerId): void {
-  if (state.role !== 'preCandidate' || state.votedFor !== state.peerId || rival > state.peerId) return
+  if (state.role !== 'preCandidate' || rival > state.peerId) return
   if (state.yieldedTo.includes(rival) || !isVoter(configurationOf(state.log), rival)) return
   state.yieldedTo.push(rival)
   becomeFollower(state, state.term, null)

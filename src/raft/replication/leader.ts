@@ -15,7 +15,7 @@ import {
 import { quorumValue, voteResult } from '../quorum.js'
 import { answerReads, failLeaderReads, readTimeouts } from '../reads/read-index.js'
 import { hasCommittedInTerm, type Leading, type RaftState } from '../state.js'
-import { expireTransfer } from '../transfer.js'
+import { expireTransfer, nameSuccessor } from '../transfer.js'
 import { becomeFollower } from './follower.js'
 import { beginRound, confirmRounds } from './heartbeat.js'
 import { createProgress, type Progress } from './progress.js'
@@ -128,6 +128,7 @@ export function advanceCommit(state: RaftState, leading: Leading): void {
   // This leader has committed its own removal (dissertation 4.2.2). It announces the commit to the
   // others before it steps down.
   replicate(state, leading)
+  nameSuccessor(state, leading)
   becomeFollower(state, state.term, null)
 }
 
