@@ -4,8 +4,9 @@
  * the throttling of hidden pages.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import process from 'node:process'
-import { type BrowserContext, chromium } from '@playwright/test'
+import { type BrowserContext, type ConnectOverCDPTransport, chromium } from '@playwright/test'
 import { within } from '../../bench/waiting.js'
 import { chromiumArgs } from '../../scripts/chromium.js'
 import { killGroup } from '../../scripts/processes.js'
@@ -41,7 +42,7 @@ export class Chromium {
     void gone.then(() => alive.delete(child))
     try {
       const endpoint = await within(startWithin, 'Chromium says where it listens', listening(child))
-      const browser = await chromium.connectOverCDP(endpoint, { noDefaults: true })
+      const browser = await chromium.connectOverCDP(await withoutFocusEmulation(endpoint), { noDefaults: true })
       const [context] = browser.contexts()
       if (!context) throw new Error('a Chromium without a profile')
       return new Chromium(child, gone, context)
@@ -58,6 +59,27 @@ export class Chromium {
     killGroup(this.#process)
     await this.#gone
   }
+}
+
+/**
+ * Playwright emulates focus in each page, also with `noDefaults`, and Chromium neither hides nor
+ * freezes such a page. Only the session that has asked for it can end it, so this connection
+ * changes the request.
+ */
+async function withoutFocusEmulation(endpoint: string): Promise<ConnectOverCDPTransport> {
+  const socket = new WebSocket(endpoint)
+  const transport: ConnectOverCDPTransport = {
+    send(message) {
+      const asksForFocus = 'method' in message && message.method === 'Emulation.setFocusEmulationEnabled'
+      socket.send(JSON.stringify(asksForFocus ? { ...message, params: { enabled: false } } : message))
+    },
+    close: () => socket.close(),
+  }
+  // Playwright expects the promises of one message to settle before the next one comes.
+  socket.onmessage = ({ data }) => setImmediate(() => transport.onmessage?.(JSON.parse(data)))
+  socket.onclose = ({ reason }) => setImmediate(() => transport.onclose?.(reason))
+  await within(startWithin, 'a connection to Chromium', once(socket, 'open'))
+  return transport
 }
 
 function listening(child: ChildProcess): Promise<string> {

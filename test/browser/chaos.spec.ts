@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises'
 import { findChromium } from '../../scripts/chromium.js'
+import { Chromium } from '../browser-chaos/chromium.js'
 import { runChaos } from '../browser-chaos/run.js'
 import { openSite } from '../browser-chaos/site.js'
 import { writeHistory } from '../simulation/linearizability/history.js'
@@ -9,6 +10,23 @@ import { expect, onlyInAll, test } from './kit.js'
 const seed = 1
 const stage = { browsers: 2, tabs: 4, ms: 8_000 }
 const least = 4
+
+test('the browser of chaos runs and benchmarks hides a tab behind another, and freezes it', async ({
+  playwright: _,
+}, info) => {
+  const browser = await Chromium.start(findChromium()?.path ?? '', info.outputPath('profile'))
+  try {
+    const page = await browser.context.newPage()
+    await page.evaluate(`document.onfreeze = () => (document.title = 'was frozen'); null`)
+    await (await browser.context.newPage()).bringToFront()
+    await expect.poll(() => page.evaluate('document.visibilityState')).toBe('hidden')
+    const session = await browser.context.newCDPSession(page)
+    for (const state of ['frozen', 'active'] as const) await session.send('Page.setWebLifecycleState', { state })
+    await expect.poll(() => page.title()).toBe('was frozen')
+  } finally {
+    await browser.kill()
+  }
+})
 
 test(
   '4 tabs in 2 browsers that close, crash, freeze and lose their network keep what was agreed',
