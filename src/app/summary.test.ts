@@ -142,3 +142,43 @@ it('says why a write waits for a silent leader, while stalls have made the room 
   await done(written)
   await until(() => summary.current.cause === null)
 })
+
+it('says why a call waits for the only voter, which was busy when the page joined, and is then killed', async () => {
+  const { open, load, network, until, done } = await planVisits()
+  const ann = await open('ann')
+  await ann.shows('Saved')
+  load('ben', ann.location.href)
+  const opening = openRoom('trip')
+  let isReady = false
+  void opening.then(({ ready }) => ready).then(() => (isReady = true))
+  // The round trips seem long, and so Ben waits for his leader long after its link has closed.
+  while (!isReady) {
+    ann.page.freeze(1_500)
+    await network.advance(1_520)
+  }
+  const room = await opening
+  const summary = observeSummary(room)
+  expect(summary.current.cause).toBeNull()
+  ann.page.crash()
+  const ticket = room.counter('tickets').add(1)
+  await network.advance(5_000)
+  expect([room.status, summary.current.cause]).toEqual(['ready', 'connecting'])
+  expect(await done(ticket)).toBe(1)
+  await until(() => summary.current.cause === null, 1_000)
+})
+
+it('names no cause while a lock is held in an idle room, its page is blocked, or the leader closes', async () => {
+  const { open, network, until, done } = await planVisits()
+  const ann = await open('ann')
+  await ann.shows('Saved')
+  const { room, page } = await open('ben', ann.location.href)
+  await until(() => room.members.current.filter(({ role }) => role === 'voter').length === 2)
+  await done(room.locks.acquire('desk'))
+  const causes = new Set<unknown>()
+  observeSummary(room).subscribe(({ cause }) => causes.add(cause))
+  await network.advance(10_000)
+  page.freeze(2_000)
+  await network.advance(4_000)
+  await ann.close()
+  expect([room.leader, causes]).toEqual([room.peerId, new Set([null])])
+})

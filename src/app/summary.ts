@@ -10,6 +10,7 @@ import type { Timer } from '../shared/instant.js'
 import type { AnyRoom } from './any-room.js'
 import { followDrafts, hasDrafts, prefixOf } from './drafts.js'
 import { openedOf } from './facts.js'
+import { watchStalls } from './stalls.js'
 import { english, type Words } from './words.js'
 import { followWork, stateOfWork } from './work.js'
 
@@ -80,7 +81,8 @@ function follow(room: AnyRoom): Observable<Summary> {
   let why: Waiting | undefined
   let failure: Error | undefined
   let hasDraft = hasDrafts(prefixOf(room))
-  const read = (): Summary => summarize(room, saving.current, why, failure, words, hasDraft)
+  const isStalled = watchStalls(connection)
+  const read = (): Summary => summarize(room, saving.current, why, failure, words, hasDraft, isStalled())
   const summary = new ObservableValue(read())
   const end = new AbortController()
   let timer: Timer | undefined
@@ -100,8 +102,8 @@ function follow(room: AnyRoom): Observable<Summary> {
     why = reason
     update()
   }, update)
-  // The worker tells its silences each second, also if `room.members` stays the same.
-  const stopFollowing = connection.listen({ members: update })
+  // Each second the worker asks for the page's time, or tells the members of a page without a session.
+  const stopFollowing = connection.listen({ clocks: update, members: update })
   followWork(room, update, end)
   followDrafts(() => {
     hasDraft = hasDrafts(prefixOf(room))
@@ -140,6 +142,7 @@ function summarize(
   failure: Error | undefined,
   words: Words,
   hasDraft: boolean,
+  isStalled: boolean,
 ): Summary {
   const state = hasDraft ? 'local' : stateOfWork(room)
   const ended = openedOf(room)?.door?.verdict
@@ -151,7 +154,7 @@ function summarize(
       ...(room.error && { error: room.error }),
       ended,
     }
-  const seen = causeOf(room, saving, why, failure)
+  const seen = causeOf(room, saving, why, failure, isStalled)
   const refusal = refusalOf(room, seen, saving)
   const cause = refusal ? 'turnedAway' : seen
   const error = room.error ?? refusal?.error ?? (cause === 'searching' ? failure : saving.error)
@@ -189,6 +192,7 @@ function causeOf(
   { state, error }: SavingStatus,
   why: Waiting | undefined,
   failure: Error | undefined,
+  isStalled: boolean,
 ): Exclude<Cause, 'turnedAway'> | null {
   const isReady = room.status === 'ready'
   const login = openedOf(room)?.login
@@ -217,15 +221,5 @@ function causeOf(
   if (why?.reason === 'unreachable') return 'unreachable'
   if (error && (state === 'saved' || state === 'loading')) return 'lostCopy'
   if (error) return error.code === 'conflict' ? 'unmerged' : 'refused'
-  return isReady && !waitsForSilent(room) ? null : 'connecting'
-}
-
-/** True if the page needs the room, whose leader or majority is silent. The status says so only seconds later. */
-function waitsForSilent(room: AnyRoom): boolean {
-  const { connection, members, silences } = peerOf(room)
-  const voters = members.filter(({ role }) => role === 'voter')
-  // A peer without a link has no silence, so a hand-over shows nothing.
-  const silent = members.filter(({ role, connected }, i) => role === 'voter' && !connected && silences[i])
-  if (silent.length === 0 || !connection.isWaiting) return false
-  return !room.leader || 2 * silent.length >= voters.length || silent.some(({ peerId }) => peerId === room.leader)
+  return isReady && !isStalled ? null : 'connecting'
 }
