@@ -15,6 +15,7 @@ export const sectionNames = [
   'channel',
   'contention',
   'failover',
+  'freeze',
   'hand-over',
   'rejoin',
   'joining',

@@ -238,7 +238,7 @@ async function benchPlace(id: PlaceName, args: BenchArguments, surroundings: Sur
     if (wants(section) && id === 'one-browser') add({ notes: [`${section} is measured in three-browsers only`] })
   await run(true, [
     wants('variables') && benchPouring,
-    wants('failover') && ((place) => benchFailover(place, rounds, ['freeze'])),
+    wants('freeze') && ((place) => benchFailover(place, rounds, ['freeze'])),
     wants('idle') && ((place) => benchIdle(place, seconds)),
     wants('rooms') && id === 'three-browsers' && ((place) => benchRooms(place, seconds)),
   ])
