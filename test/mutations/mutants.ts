@@ -554,8 +554,8 @@ const membership: readonly Mutant[] = [
   {
     name: 'a removed leader steps down without announcing the commit',
     file: 'replication/leader.ts',
-    find: 'replicate(state, leading)\n  becomeFollower',
-    replace: 'becomeFollower',
+    find: 'replicate(state, leading)\n  nameSuccessor',
+    replace: 'nameSuccessor',
     cites: [],
   },
   {
