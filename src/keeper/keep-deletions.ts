@@ -1,6 +1,6 @@
 /**
  * The rooms that `deleteRoom` has ended in a keeper's directory (W8). `['ended', HASH]` is the lasting tombstone of an
- * address, and `['erasing', HASH]` lists the keys that have yet to go. Release 0.7.0 reads neither.
+ * address, and `['erasing', HASH]` lists the keys that have yet to go.
  */
 import { guestsKeyOf, keptKeyOf } from '../node/place.js'
 import type { Directory } from '../storage/lmdb/directory.js'

@@ -1,7 +1,7 @@
 /**
  * Which keys of the store are the tasks of a queue. A prefix that ends in a separator, such as `jobs/`, has every key
  * that begins so. A prefix such as `email` also begins `emailSettings`, so it has only the keys that `push` makes:
- * `email~task:ID`, and `emailID` up to 0.15.0. The machine knows only prefixes, and so does a page of that release.
+ * `email~task:ID`, and `emailID` up to 0.15.0. The machine knows only prefixes.
  */
 
 const mark = '~task:'

@@ -17,16 +17,16 @@ export interface Mark {
   /** The peer whose log has its writes, and the history of that log. */
   readonly peerId: string
   readonly history: string | undefined
-  /** Some of its work waits in its memory, so no other tab may say `local`. Release 0.12.0 ignores this. */
+  /** Some of its work waits in its memory, so no other tab may say `local`. */
   readonly isInMemory?: true
-  /** When its first unsent work was done, ms since 1970 (V4). Release 0.15.0 sets none, and ignores it. */
+  /** When its first unsent work was done, ms since 1970 (V4). Release 0.15.0 sets none. */
   readonly since?: number
   /**
    * Present if it has set a variable (V4). Has the names and prefixes, behind `=` or `*`, of those written variables whose
-   * conflicts the app settles. Release 0.16.0 sets none, and ignores it.
+   * conflicts the app settles. Release 0.16.0 sets none.
    */
   readonly ownRules?: readonly string[]
-  /** The `WaitingWork` of a page's second mark, which has only this. Release 0.13.0 drops it when that page has ended. */
+  /** The `WaitingWork` of a page's second mark, which has only this. */
   readonly waiting?: object
 }
 

@@ -28,7 +28,7 @@ interface Schema extends DBSchema {
   /** By dot. */
   versions: { key: string; value: StoredVersion }
 }
-/** Further records of `summary`, which 0.2.0 does not read: the next turn of each author that was continued. */
+/** Further records of `summary`: the next turn of each author that was continued. */
 interface Turns extends DBSchema {
   summary: { key: `turn:${string}`; value: number }
 }

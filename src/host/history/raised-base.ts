@@ -1,8 +1,7 @@
 /**
  * A log cannot get shorter. So a peer that forks a letter which ends before its log raises the letter's index, and its
  * fork begins after a gap (X3). The foundation must not claim the entries that the letter's history has in that gap.
- * Its format is closed, so `previousTerm` names the letter's last entry. Release 0.11.0 takes that number for a term that
- * no log has, and judges by the fork's last command.
+ * Its format is closed, so `previousTerm` names the letter's last entry.
  */
 import type { EntryId } from '../../raft/entry.js'
 import type { Lineage } from '../../storage/storage.js'

@@ -63,9 +63,9 @@ export interface HelloItem {
   readonly canApply: number
   /** The version of the room's machine, as far as the sender has applied the log, and at least its `baseVersion` (F5). */
   readonly roomVersion: number
-  /** The newest life of the receiver's identity that the sender knows, or null (N10). Releases up to 0.7.0 lack the field. */
+  /** The newest life of the receiver's identity that the sender knows, or null (N10). A peer without the field is refused (F5). */
   readonly knownLife?: Incarnation | null
-  /** Only after `knownLife`. Releases up to 0.8.0 lack the field. */
+  /** Only after `knownLife`. Absent while the sender is between two histories (N11). */
   readonly standing?: Standing | undefined
 }
 

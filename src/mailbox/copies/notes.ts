@@ -8,7 +8,7 @@ const notesMax = 4
 /** Stands for the browser in the note of a hand-over (X12). No browser has this id. */
 export const forKeeper = 'keeper'
 
-/** The generation 0 never leads. A page of 0.11.0 cannot read the empty letter, and so never replaces the note. */
+/** The generation 0 never leads. */
 export function contentOfNote(note: Note): Content {
   return { generation: 0, stamp: '', letter: new Uint8Array(), documents: [], note }
 }

@@ -7,7 +7,7 @@ import { changedShape, type Difference } from '../copies/seal.js'
 
 /** The channel of all pages with a mailbox. */
 export const channel = 'comity/mailbox/1'
-/** Stands in `documents` for those that are passed. No document has this name, so a page of 0.11.0 refuses the ask. */
+/** Stands in `documents` for those that are passed. A sender that cannot unpack them lacks it, and refuses the ask. */
 export const passedName = '\0passed'
 
 /** `work` numbers the asker's writes. `documents`: those that it has edited, and has sent to the sender. */

@@ -4,7 +4,7 @@ import { mailboxName } from '../../shared/life.js'
 import { openPageDatabase } from '../../shared/page-database.js'
 
 const storeName = 'copies'
-/** The key of a copy of version 1, which a page of 0.11.0 reads too. */
+/** The key of a copy of version 1. */
 const lastKey = 'last'
 /** The key of each other copy is this and its id. The store has further keys. */
 const prefix = 'last/'

@@ -78,7 +78,7 @@ export function reachesReduce(kind: ActionKind): kind is 'app' | 'online' {
   return kind === 'app' || kind === 'online'
 }
 
-/** Names an action in a `doubt`. No notice has such an id, so release 0.5.0 dismisses none. */
+/** Names an action in a `doubt`. No notice has such an id. */
 export function doubtOf(action: Action): string {
   return `${idOf(action)}?`
 }

@@ -28,7 +28,7 @@ import {
 } from '../stored/format.js'
 import type { Covered, History } from '../stored/history.js'
 import type { Mirror } from '../stored/mirror.js'
-import { batchOf, checkpointOf, gateOf, headOf, rewriteOf } from '../stored/transactions.js'
+import { checkpointOf, gateOf, headOf, rewriteOf, setUnder } from '../stored/transactions.js'
 import type { Context } from './context.js'
 import type { Follower } from './follower.js'
 
@@ -150,7 +150,7 @@ export class Writer<S, A> {
     this.#position = Math.max(this.#position, position)
     const set = prefix + batchKey(this.#position, name, this.#batches++)
     try {
-      const transaction = batchOf(prefix, head, { set, value }, actions)
+      const transaction = setUnder(prefix, head, { set, value })
       return (await store.transact(transaction, { whenNoQuorum: 'wait' })).succeeded
     } catch (error) {
       if (!isStoreFull(error)) throw error

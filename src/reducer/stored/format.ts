@@ -7,7 +7,7 @@
  * - `state/0` to `state/3` and `past/0` to `past/2` are a checkpoint (`checkpoint.ts`).
  *
  * A game has format 3 if its seed is secret. Only then may a batch have dice as text, and the actions of guests.
- * A head also names format 3 from the first batch that spends the dice of a refusal until the next replacement.
+ * Releases up to 0.17.0 also give the head format 3 with the first batch that spends the dice of a refusal.
  * Format 4 is format 3 with a marked seed, under which a refusal spends no dice.
  */
 import * as v from 'valibot'

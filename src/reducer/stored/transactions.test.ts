@@ -3,7 +3,7 @@ import type { Transaction } from '../../client/store/transaction.js'
 import { Engine } from '../game/rules.js'
 import { list, Table } from '../test-pages.js'
 import { batchKey, type Head } from './format.js'
-import { batchOf, checkpointOf, gateOf, readMirror } from './transactions.js'
+import { checkpointOf, gateOf, readMirror, setUnder } from './transactions.js'
 
 const prefix = 'reducer/game/'
 
@@ -35,7 +35,7 @@ it.each([
 it('[G5] a batch that arrives behind a closed gate is not written', async () => {
   const { read, succeeds } = await afterOneBatch()
   const head = read.head as Head
-  const batch = (number: number) => batchOf(prefix, head, { set: prefix + batchKey(1, 'slow', number), value: 0 }, [])
+  const batch = (number: number) => setUnder(prefix, head, { set: prefix + batchKey(1, 'slow', number), value: 0 })
   expect(await succeeds(batch(0))).toBe(true)
   await succeeds(gateOf(prefix, head, 'closed'))
   expect(await succeeds(batch(1))).toBe(false)

@@ -1,7 +1,6 @@
 /** The transactions by which a page changes a reducer's keys. */
 import type { Store } from '../../client/store/store.js'
 import type { Operation, Transaction } from '../../client/store/transaction.js'
-import type { Action } from '../game/action.js'
 import { Authors } from '../game/authors.js'
 import { GameError } from '../game/errors.js'
 import type { Game } from '../game/game.js'
@@ -24,18 +23,9 @@ export function headOf<S>({ ids, version, point }: Game<S>): Head {
   return { format: formatOf(point.seed), id: ids[0] ?? '', version, gate: openGate }
 }
 
-/** Sets keys, unless the game has another head. */
-function setUnder(prefix: string, head: Head, ...sets: Operation[]): Transaction {
-  return { compare: [{ key: prefix + headKey, value: head }], then: sets }
-}
-
-/**
- * Sets the key of a batch with these actions. If one spends dice, the head gets format 3 in the same step. So a page
- * of release 0.5.0, which would judge the following actions with other dice, reads and writes no further batch.
- */
-export function batchOf(prefix: string, head: Head, set: Operation, actions: readonly Action[]): Transaction {
-  if (head.format > 2 || !actions.some(({ kind }) => kind === 'spend')) return setUnder(prefix, head, set)
-  return setUnder(prefix, head, { set: prefix + headKey, value: { ...head, format: 3 } }, set)
+/** Sets a key, unless the game has another head. */
+export function setUnder(prefix: string, head: Head, set: Operation): Transaction {
+  return { compare: [{ key: prefix + headKey, value: head }], then: [set] }
 }
 
 export function gateOf(prefix: string, head: Head, gate: string): Transaction {

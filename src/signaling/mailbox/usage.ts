@@ -11,7 +11,7 @@ type Sighting = readonly [mtimeMs: number, ranMs: number]
 
 const fileSchema = v.object({ ranMs: v.number(), boxes: v.array(v.tuple([v.string(), v.number(), v.number()])) })
 
-/** The file is `usage.json`, which a server of 0.11.0 ignores. If it is old, damaged or missing, boxes only last longer. */
+/** The file is `usage.json`. If it is old, damaged or missing, boxes only last longer. */
 export class Usage {
   readonly #file: string
   readonly #disk: Disk

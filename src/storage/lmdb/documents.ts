@@ -1,8 +1,7 @@
 /**
  * A keeper's Yjs documents of one room. Below the room's key and `documents`, a document has
  * `['head', HASH]` with its name and size, `['data', HASH, 'state', OFFSET]` and `['data', HASH, 'log', OFFSET]`.
- * Release 0.3.0 reads none of these keys, and its `forget()` deletes them with the room.
- * `['gap', HASH]` names the edits that a document lacks. Release 0.6.0 ignores that key in the same way.
+ * `['gap', HASH]` names the edits that a document lacks.
  */
 import { StorageFault } from '../../shared/storage-fault.js'
 import type { DocumentGap, DocumentSize, DocumentStorage, StoredDocument } from '../documents.js'
