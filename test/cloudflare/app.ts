@@ -1,22 +1,17 @@
-/** An app from the installed package's `comity create --react --cloudflare`, and its wrangler. */
+/** An app from the packed package's `comity create --react --cloudflare`, and its wrangler. */
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
-import { promisify } from 'node:util'
 import { assertClosed } from '../../scripts/namespace.js'
 import { exposeRoom } from '../package/exposed-room.js'
-import { pack } from '../tools/pack.js'
+import { createLocked } from '../tools/locked/create.js'
 import { type Project, plainEnvironment, run } from '../tools/project.js'
 
 /** Makes the app in a folder of `maker`, which needs npm's registry. Returns the environment for the closed namespace. */
 export async function createApp(maker: Project): Promise<NodeJS.ProcessEnv> {
   const folder = join(maker.folder, 'Our App')
-  await maker.install((await pack(maker.folder)).tarball)
-  await promisify(execFile)(process.execPath, [maker.own('comity'), 'create', folder, '--react', '--cloudflare'], {
-    env: { ...plainEnvironment(), npm_config_prefer_offline: 'true', npm_config_ignore_scripts: 'true' },
-  })
+  await createLocked(maker, 'cloudflare', folder)
   const edit = (file: string, change: (text: string) => string): void => {
     const text = readFileSync(join(folder, file), 'utf8')
     assert.notEqual(change(text), text, `${file} has changed`)

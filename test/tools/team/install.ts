@@ -2,14 +2,14 @@
 import { cpSync, existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../../../scripts/tree.js'
-import { pack } from '../pack.js'
+import { createLocked } from '../locked/create.js'
 import type { Project } from '../project.js'
 
-/** Runs `comity create --team` from the installed package, with the app's packages from npm. Returns the app's folder. */
+/** Runs `comity create --team` from the packed package, with the app's packages from a lock file. Returns the app's folder. */
 export async function createApp(project: Project): Promise<string> {
-  await project.install((await pack(project.folder)).tarball)
-  await project.run(project.own('comity'), 'create', 'team', '--team')
-  return join(project.folder, 'team')
+  const app = join(project.folder, 'team')
+  await createLocked(project, 'team', app)
+  return app
 }
 
 /** Overwrites the sources and the copy of Comity in an app that is installed already. Returns `app`. */
