@@ -16,6 +16,7 @@ import { writePacket } from '../../src/signaling/packet.js'
 import { type Refusal, refusals } from '../../src/signaling/protocol.js'
 import { pingFrame } from '../../src/signaling/stream-frame.js'
 import { Bench, enterMessage, type RawClient } from '../../src/signaling/test-kit.js'
+import { everyNth } from '../thorough.js'
 import { startProxy } from './proxy.js'
 
 /** Starts a server that ends with the test. After `restart` it has the same URL and disk, and the `changed` options. */
@@ -157,20 +158,24 @@ function itSignals(start: Start, bench: Bench): void {
 }
 
 function itCutsOnlyTheCulprit(start: Start, bench: Bench): void {
-  it.each<[Refusal, string, (string | Buffer)[]]>([
+  const faults: [Refusal, string, (string | Buffer)[]][] = [
     ['malformed', 'text that is no JSON', ['{']],
     ['malformed', 'bytes before it has entered', [Buffer.of(1)]],
     ['too-large', 'a large frame', ['x'.repeat(70_000)]],
     ['too-large', 'a huge frame', ['x'.repeat(200_000)]],
     ['rate', 'without a pause', Array(2_000).fill(pingFrame)],
-  ])('closes as %s a client that sends %s, and other rooms go on', async (reason, _, frames) => {
-    const { url } = await start()
-    const bystander = await bench.entered(url, 'other', 'ada')
-    const { socket, closed } = await bench.raw(url)
-    for (const frame of frames) socket.send(frame)
-    expect((await closed).code).toBe(refusals[reason])
-    await bystander.settle()
-  })
+  ]
+  it.each(everyNth(faults, 2))(
+    'closes as %s a client that sends %s, and other rooms go on',
+    async (reason, _, frames) => {
+      const { url } = await start()
+      const bystander = await bench.entered(url, 'other', 'ada')
+      const { socket, closed } = await bench.raw(url)
+      for (const frame of frames) socket.send(frame)
+      expect((await closed).code).toBe(refusals[reason])
+      await bystander.settle()
+    },
+  )
 
   it('cuts a client that stops reading, and its room goes on', async () => {
     const { url } = await start({ limits: { messagesBurst: 10_000 } })
@@ -288,12 +293,13 @@ function itKeepsCopies(start: Start): void {
     expect(await storage.get(box, one.id)).toEqual(one.bytes)
   })
 
-  it.each([
+  const transfers = [
     ['an upload', 'stalls'],
     ['an upload', 'breaks off'],
     ['a download', 'stalls'],
     ['a download', 'breaks off'],
-  ])('frees the memory of %s that %s', async (transfer, fault) => {
+  ]
+  it.each(everyNth(transfers, 3))('frees the memory of %s that %s', async (transfer, fault) => {
     const stalledMs = fault === 'stalls' ? 500 : 60_000
     const { url } = await start({ mailbox: { limits: { transferBytes: 1, stalledMs } } })
     const { id, bytes } = randomCopy(largest)

@@ -1,7 +1,7 @@
 /** The app of `comity create --team`, with its real server. `starter/README.md` says how COMITY_TEAM_APP saves the install. */
 import { resolve } from 'node:path'
 import process from 'node:process'
-import { afterAll, beforeAll, describe, it } from 'vitest'
+import { afterAll, beforeAll, describe, it, vi } from 'vitest'
 import { isThorough } from '../thorough.js'
 import { Project } from '../tools/project.js'
 import { createApp, refreshApp } from '../tools/team/install.js'
@@ -12,7 +12,7 @@ import { refuseBadInput } from '../tools/team/refusals.js'
 import { openReleasedData } from '../tools/team/released.js'
 import { checkRoutes, checkSettings } from '../tools/team/routes.js'
 import { comeAndGo, leaveNoWayIn, missADocument, typeASummary } from '../tools/team/screens.js'
-import { develop } from '../tools/team/starter.js'
+import { develop, hideTheData } from '../tools/team/starter.js'
 import { liveThroughAWeek } from '../tools/team/story.js'
 import { askTheNetworkFirst } from '../tools/team/updates.js'
 import { leaveDuringUploads } from '../tools/team/uploads.js'
@@ -21,6 +21,9 @@ import { leaveDuringUploads } from '../tools/team/uploads.js'
 const timeout = 600_000
 
 const installed = process.env['COMITY_TEAM_APP']
+
+// One story works while the other waits for its server or a lease.
+vi.setConfig({ maxConcurrency: 2 })
 
 // The stories stop the server by POSIX signals.
 describe.skipIf(process.platform === 'win32')("a team's app", { timeout }, () => {
@@ -34,13 +37,15 @@ describe.skipIf(process.platform === 'win32')("a team's app", { timeout }, () =>
 
   afterAll(() => project.remove())
 
-  it('runs under npm run dev, which does not serve its data', () => inOffice(app, develop))
+  it('hides its data under npm run dev', () => inOffice(app, hideTheData))
+  it.runIf(isThorough)('runs under npm run dev, which does not serve its data', () => inOffice(app, develop))
 
-  describe('as it ships', () => {
+  // Some nightly stories change the app's files, which all stories use.
+  describe('as it ships', { concurrent: !isThorough }, () => {
     beforeAll(async () => {
       // The build checks the types of the pages and of the server.
       await project.run('npm', '--prefix', app, 'run', 'build')
-      if (!installed) await project.run('npm', '--prefix', app, 'prune', '--omit=dev', '--no-audit')
+      if (isThorough && !installed) await project.run('npm', '--prefix', app, 'prune', '--omit=dev', '--no-audit')
     }, timeout)
 
     it('lives through a week with a crash, offline work and a removal', () => inOffice(app, liveThroughAWeek))

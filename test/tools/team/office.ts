@@ -44,10 +44,13 @@ export async function inOffice(app: string, work: (office: Office) => Promise<vo
 
   const start: Office['start'] = async (script = 'start', more = {}) => {
     const env = { ...plainEnvironment(), PORT: String(port), DATA: data, HOST: '', ORIGIN: '', STUN: '', ...more }
+    // The stories start the server a dozen times.
+    const cache = { NODE_COMPILE_CACHE: join(app, 'node_modules/.cache/node') }
+    const options = { cwd: app, env: { ...cache, ...env }, detached: true }
     log = ''
-    server = spawn(...npmCommand(['run', script]), { cwd: app, env, detached: true }).on('close', () => (server = null))
+    server = spawn(...npmCommand(['run', script]), options).on('close', () => (server = null))
     for (const stream of [server.stdout, server.stderr]) stream?.on('data', (chunk) => (log += chunk))
-    await expect.poll(() => server === null || log.includes(`Open ${url}`)).toBe(true)
+    await expect.poll(() => server === null || log.includes(`Open ${url}`), { intervals: [50] }).toBe(true)
     if (server === null) throw new Error(`the server has ended:\n${log}`)
     setupCodes.set(url, setupCodeIn(log))
   }

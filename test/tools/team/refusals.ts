@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Page } from '@playwright/test'
+import { isThorough } from '../../thorough.js'
 import { expect } from '../desk.js'
 import type { Office } from './office.js'
 import {
@@ -57,7 +58,8 @@ export async function refuseBadInput(office: Office): Promise<void> {
     await expect(page.locator('#ran')).toHaveCount(0)
   }
   const scene = { ...office, ann, dan, client, own, other, photo, link, otherLink }
-  for (const part of [strangers, uploads, faultsOfTheServer, endedLink, endedLogin]) await part(scene)
+  const faults = isThorough ? [faultsOfTheServer] : []
+  for (const part of [strangers, uploads, ...faults, endedLink, endedLogin]) await part(scene)
 }
 
 async function strangers({ ann, dan, client, own, other, photo }: Scene): Promise<void> {
