@@ -53,7 +53,7 @@ export const reducerMutants: readonly RoomMutant[] = [
   {
     name: 'a batch passes a closed gate',
     file: 'reducer/stored/transactions.ts',
-    find: 'return setUnder(prefix, head, set)',
+    find: 'return { compare: [{ key: prefix + headKey, value: head }], then: [set] }',
     replace: 'return { then: [set] }',
     cites: ['G5'],
     tests: { files: ['src/reducer/stored/transactions.test.ts'] },
