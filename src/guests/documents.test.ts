@@ -169,9 +169,13 @@ it('[U13] an edit or a cursor past its limit gets a named refusal, and the link 
   author.provider.on('error', (error) => errors.push(error))
 
   author.provider.awareness.setLocalState({ name: 'x'.repeat(5_000) })
+  await network.settle()
+  expect(errors).toMatchObject([{ limit: 'guestCursor' }])
+  // Yjs renews a cursor every 15 s of real time, which the large edit can take.
+  author.provider.awareness.setLocalState({ name: 'Eve' })
   author.text.insert(0, 'x'.repeat(2 ** 25))
   await network.settle()
-  expect(errors).toMatchObject([{ limit: 'guestEditBytes' }, { limit: 'guestCursor' }])
+  expect(errors).toMatchObject([{ limit: 'guestCursor' }, { limit: 'guestEditBytes' }])
   author.text.delete(0, 2 ** 25)
   author.text.insert(0, 'The ')
   await network.settle()
