@@ -145,7 +145,7 @@ test.describe('one page, one account', () => {
     await isStored('Hers')
   })
 
-  test('she goes on after one false 401', async () => {
+  test('she goes on after one false 401', onlyInAll, async () => {
     site.identify = 'denies'
     await site.comity.recheck('Ann')
     await barSays(page, 'You are not logged in')
@@ -153,7 +153,7 @@ test.describe('one page, one account', () => {
     await goesOn(page, 'After the restart')
   })
 
-  test('she goes on, with her draft, after the server has lost its key', async () => {
+  test('she goes on, with her draft, after the server has lost its key', onlyInAll, async () => {
     await name(page).fill('Her draft')
     await site.start({ losesKey: true })
     await goesOn(page, 'Her draft, finished')
@@ -179,7 +179,7 @@ test.describe('one page, one account', () => {
     await expect(name(page)).toHaveValue('Her draft')
   })
 
-  test('an idle page has no socket for the server to check, and goes on at the next input', async () => {
+  test('an idle page has no socket for the server to check, and goes on at the next input', onlyInAll, async () => {
     await page.clock.install()
     await page.reload()
     await barSays(page, /^Saved$/)
@@ -222,7 +222,7 @@ test.describe('a save that waits', () => {
     await isStored('Promised').finally(() => again.close())
   })
 
-  test("the banner has the backend's reason, and a redirect to the login asks for one", async () => {
+  test("the banner has the backend's reason, and a redirect to the login asks for one", onlyInAll, async () => {
     await name(page).fill('Taken')
     await press(page, 'Save')
     await says(page, 'Not saved: Another customer has this name')
@@ -235,7 +235,7 @@ test.describe('a save that waits', () => {
     await isStored('Free')
   })
 
-  test('the bar lists a refusal, a question and a deleted record on another page', async () => {
+  test('the bar lists a refusal, a question and a deleted record on another page', onlyInAll, async () => {
     for (const [id, text] of Object.entries({ 1: 'Taken', 2: 'Birch & Sons', 3: 'Cedar <b>Ltd</b>' })) {
       await show(page, id)
       await expect(name(page)).toHaveValue(`${site.rows.get(id)?.values['name']}`)

@@ -118,7 +118,7 @@ test.describe('the date', () => {
     })
 })
 
-test('the credit limit can be emptied, and -200 is refused at the field', async () => {
+test('the credit limit can be emptied, and -200 is refused at the field', onlyInAll, async () => {
   const limit = ann.page.getByLabel('Credit limit')
   await ann.open(id)
   await limit.clear()
@@ -140,7 +140,7 @@ test('the credit limit can be emptied, and -200 is refused at the field', async 
 })
 
 test.describe('without the server or a login', () => {
-  test('offline, the list says so in its frame, and comes back by itself', async () => {
+  test('offline, the list says so in its frame, and comes back by itself', onlyInAll, async () => {
     await ann.open(id)
     await ann.line.enter('offline')
     try {
@@ -154,7 +154,7 @@ test.describe('without the server or a login', () => {
     await expect(ann.row(id)).toBeVisible()
   })
 
-  test('logged out, the list says so and leads to the login', async () => {
+  test('logged out, the list says so and leads to the login', onlyInAll, async () => {
     const cleo = await office.enter('cleo')
     await cleo.open(id)
     await cleo.page.request.delete(`${cleo.line.url}/api/session`)
@@ -219,7 +219,7 @@ test.describe('without the server or a login', () => {
 })
 
 test.describe('a refusal', () => {
-  test('marks its field, each time, until she has mended it', async () => {
+  test('marks its field, each time, until she has mended it', onlyInAll, async () => {
     await ann.open(id)
     await ann.field('Email').fill(String(office.stored(200)['email']))
     for (let press = 0; press < 2; press++) {
@@ -246,7 +246,7 @@ test.describe('a refusal', () => {
     await expect(marked).toHaveCount(0)
   })
 
-  test('the list tells drafts that need her and those that wait from an ordinary one', async () => {
+  test('the list tells drafts that need her and those that wait from an ordinary one', onlyInAll, async () => {
     const [refused, asked, waiting, login] = [office.nextId(), office.nextId(), office.nextId(), office.nextId()]
     const cleo = await office.enter('cleo')
     await cleo.page.route(`**/api/customers/${waiting}`, failSaves(503))
@@ -273,7 +273,7 @@ test.describe('a refusal', () => {
   })
 })
 
-test('a customer has one address, and so one lock', async () => {
+test('a customer has one address, and so one lock', onlyInAll, async () => {
   for (const other of ['062', '62.0', '+62', '62e0', '%2062', '62%20']) {
     const url = `${ann.line.url}/api/customers/${other}`
     const { version, ...values } = office.stored(62)

@@ -115,7 +115,7 @@ test.describe('the form', () => {
     await isStored({ name: 'Renamed', phone: '111', version: 2 })
   })
 
-  test('the list shows who edits, who looks, and my own draft', async () => {
+  test('the list shows who edits, who looks, and my own draft', onlyInAll, async () => {
     await Promise.all([ann.open(id), ben.openList()])
     await expect(ben.row(id).getByText('Ann', { exact: true })).toBeVisible()
     await ann.field('Phone').fill('111')
@@ -149,7 +149,7 @@ test.describe('the form', () => {
 })
 
 test.describe('the lock', () => {
-  test('Ben asks and withdraws, Ann declines, and then she hands over', async () => {
+  test('Ben asks and withdraws, Ann declines, and then she hands over', onlyInAll, async () => {
     await annEdits()
     await ben.press('Ask to edit')
     await says(ann, 'Ben asks')
@@ -254,7 +254,7 @@ test.describe('the backend', () => {
     await expect(ann.page.getByLabel('Credit limit')).toHaveValue('9000')
   })
 
-  test('a job between the load and the save of a page is kept too', async () => {
+  test('a job between the load and the save of a page is kept too', onlyInAll, async () => {
     await annEdits()
     await ann.page.route('**/api/customers/*', (route) => {
       if (route.request().method() === 'PUT' && office.stored(id)['version'] === 1)

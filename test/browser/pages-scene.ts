@@ -1,5 +1,5 @@
 /** What one story of a form that posts works with: a fresh customer, and people who each have a new browser. */
-import type { Browser } from '@playwright/test'
+import type { Browser, TestDetails } from '@playwright/test'
 import { test } from './kit.js'
 import { type App, type Customer, fresh } from './pages-app.js'
 import { expect, Person, timeout } from './pages-person.js'
@@ -133,4 +133,9 @@ export function storiesOn<A extends App>(start: () => A | Promise<A>) {
   })
 }
 
-export type Story = (title: string, tell: (fixtures: { scene: Scene }) => Promise<void>) => void
+type Tell = (fixtures: { scene: Scene }) => Promise<void>
+
+export interface Story {
+  (title: string, tell: Tell): void
+  (title: string, details: TestDetails, tell: Tell): void
+}

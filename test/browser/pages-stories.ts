@@ -1,5 +1,5 @@
 /** The stories of forms that post, which each app has to pass. */
-import { test } from './kit.js'
+import { onlyInAll, test } from './kit.js'
 import { fresh, pat, sam, scriptTag } from './pages-app.js'
 import { expect, type Person } from './pages-person.js'
 import type { Scene, Story } from './pages-scene.js'
@@ -46,7 +46,7 @@ function lockStories(story: Story): void {
     await expect(ben.field('phone')).toBeEditable()
   })
 
-  story('Ben asks, Ann declines and then hands over, and both saves count', async ({ scene }) => {
+  story('Ben asks, Ann declines and then hands over, and both saves count', onlyInAll, async ({ scene }) => {
     const [ann, ben] = await scene.annEdits()
     await ben.press('Ask to edit')
     await ann.press('Decline')
@@ -82,7 +82,7 @@ function lockStories(story: Story): void {
     },
   )
 
-  story('the list names the editor, until she discards her draft', async ({ scene }) => {
+  story('the list names the editor, until she discards her draft', onlyInAll, async ({ scene }) => {
     const other = scene.app.add()
     const ben = await scene.enter('ben')
     const [ann] = await Promise.all([scene.annTypes(), ben.openList()])
@@ -146,7 +146,7 @@ function controlStories(story: Story): void {
     await scene.shows(ben, eachControl)
   })
 
-  story('an emptied choice and an emptied text are saved as empty', async ({ scene }) => {
+  story('an emptied choice and an emptied text are saved as empty', onlyInAll, async ({ scene }) => {
     const ann = await scene.opens('ann')
     const emptied = { phone: '', notes: '', tags: [] }
     await ann.enter(emptied)
@@ -167,17 +167,21 @@ function controlStories(story: Story): void {
     await scene.shows(ben, { phone, contacts })
   })
 
-  story('a row that he deletes meanwhile leaves her form, and shifts none of her values', async ({ scene }) => {
-    const [ann, ben] = await scene.annEdits()
-    const contacts = [{ ...sam, phone: '22' }, kim]
-    await ann.changeContact({ ...sam, phone: '22' })
-    await ann.addContact(kim)
-    await deletesPat(scene, ben, ann)
+  story(
+    'a row that he deletes meanwhile leaves her form, and shifts none of her values',
+    onlyInAll,
+    async ({ scene }) => {
+      const [ann, ben] = await scene.annEdits()
+      const contacts = [{ ...sam, phone: '22' }, kim]
+      await ann.changeContact({ ...sam, phone: '22' })
+      await ann.addContact(kim)
+      await deletesPat(scene, ben, ann)
 
-    await scene.shows(ann, { phone, contacts })
-    await savesWhenFree(ann)
-    await scene.isSaved(ann, { phone, contacts }, 2)
-  })
+      await scene.shows(ann, { phone, contacts })
+      await savesWhenFree(ann)
+      await scene.isSaved(ann, { phone, contacts }, 2)
+    },
+  )
 
   story('her change of a row that he deletes meanwhile is a question', async ({ scene }) => {
     const [ann, ben] = await scene.annEdits()
@@ -192,7 +196,7 @@ function controlStories(story: Story): void {
     await scene.isSaved(ann, { phone, contacts: [sam, { ...pat, phone: '11' }] }, 2)
   })
 
-  story('her deletion of a row that he changes meanwhile is a question', async ({ scene }) => {
+  story('her deletion of a row that he changes meanwhile is a question', onlyInAll, async ({ scene }) => {
     const [ann, ben] = await scene.annEdits()
     const contacts = [{ ...pat, phone: '77' }, sam]
     await ann.removeContact('Pat')
@@ -209,7 +213,7 @@ function controlStories(story: Story): void {
 }
 
 function jobStories(story: Story): void {
-  story('her save keeps what a job has written to other fields, lines and rows', async ({ scene }) => {
+  story('her save keeps what a job has written to other fields, lines and rows', onlyInAll, async ({ scene }) => {
     const ann = await scene.annTypes()
     const written = { credit_limit: 9_000, key_account: false, tags: ['Online'], contacts: [sam, kim] }
     await ann.enter({ notes: fresh.notes.replace('spring', 'autumn') })
@@ -235,23 +239,27 @@ function jobStories(story: Story): void {
 }
 
 function browserStories(story: Story): void {
-  story('"Save and continue" leads back to the form, and a second save adds no row twice', async ({ scene }) => {
-    const ann = await scene.annTypes()
-    const contacts = [pat, sam, kim]
-    await ann.addContact(kim)
-    await ann.save('Save and continue')
-    await expect(ann.page).toHaveURL(ann.line.url + scene.path)
-    await scene.isSaved(ann, { phone, contacts })
-    await ann.hasBanner()
-    await scene.shows(ann, { phone, contacts })
+  story(
+    '"Save and continue" leads back to the form, and a second save adds no row twice',
+    onlyInAll,
+    async ({ scene }) => {
+      const ann = await scene.annTypes()
+      const contacts = [pat, sam, kim]
+      await ann.addContact(kim)
+      await ann.save('Save and continue')
+      await expect(ann.page).toHaveURL(ann.line.url + scene.path)
+      await scene.isSaved(ann, { phone, contacts })
+      await ann.hasBanner()
+      await scene.shows(ann, { phone, contacts })
 
-    await ann.enter({ name: 'Renamed' })
-    await ann.save()
-    await expect(ann.field('name')).toBeHidden()
-    await scene.isSaved(ann, { name: 'Renamed', phone, contacts }, 2)
-  })
+      await ann.enter({ name: 'Renamed' })
+      await ann.save()
+      await expect(ann.field('name')).toBeHidden()
+      await scene.isSaved(ann, { name: 'Renamed', phone, contacts }, 2)
+    },
+  )
 
-  story('Save without a change posts as ever', async ({ scene }) => {
+  story('Save without a change posts as ever', onlyInAll, async ({ scene }) => {
     const ann = await scene.opens('ann')
     await ann.save()
     await scene.isSaved(ann, {})
@@ -264,7 +272,7 @@ function browserStories(story: Story): void {
     await scene.isSaved(ann, { phone, contacts: [pat, sam, kim] })
   })
 
-  story('Back after a save shows the record as it is now, and brings no draft back', async ({ scene }) => {
+  story('Back after a save shows the record as it is now, and brings no draft back', onlyInAll, async ({ scene }) => {
     const ann = await scene.annTypes()
     const now = { phone: '555 999', contacts: [pat, sam, kim] }
     await ann.addContact(kim)
@@ -325,7 +333,7 @@ function faultStories(story: Story): void {
     await scene.isSaved(ann, { ...eachControl, name: 'Renamed', contacts: [sam, kim] }, 2)
   })
 
-  story('the list posts the save of a tab that she has closed in a tunnel', async ({ scene }) => {
+  story('the list posts the save of a tab that she has closed in a tunnel', onlyInAll, async ({ scene }) => {
     const ann = await scene.annTypes()
     await ann.enter(eachControl)
     const contacts = await changesRows(ann)
@@ -334,7 +342,7 @@ function faultStories(story: Story): void {
     await scene.isStored({ ...eachControl, contacts }, 1)
   })
 
-  story('the bar lists a waiting save that the app refuses, and leads to her draft', async ({ scene }) => {
+  story('the bar lists a waiting save that the app refuses, and leads to her draft', onlyInAll, async ({ scene }) => {
     const ann = await scene.annTypes()
     await ann.enter({ name: '' })
     const list = await closesInTunnel(ann)
@@ -351,7 +359,7 @@ function faultStories(story: Story): void {
     await expect(link).toBeHidden()
   })
 
-  story('a closed tab frees the lock, and her next tab has the draft', async ({ scene }) => {
+  story('a closed tab frees the lock, and her next tab has the draft', onlyInAll, async ({ scene }) => {
     const [ann, ben] = await scene.annEdits()
     const tab = await ann.newTab()
     await tab.openList()
@@ -379,14 +387,14 @@ function faultStories(story: Story): void {
     await scene.isStored({ phone }, 1)
   })
 
-  story('her save has the new CSRF token', async ({ scene }) => {
+  story('her save has the new CSRF token', onlyInAll, async ({ scene }) => {
     const ann = await scene.annTypes()
     await scene.app.changeToken(ann.browser)
     await ann.save()
     await scene.isSaved(ann, { phone })
   })
 
-  story('if Comity’s server stops while she edits, her save still merges', async ({ scene }) => {
+  story('if Comity’s server stops while she edits, her save still merges', onlyInAll, async ({ scene }) => {
     const ann = await scene.annTypes()
     await scene.site.stopComity()
     scene.job({ name: 'By a job' })
@@ -424,7 +432,7 @@ function badInputStories(story: Story): void {
       '<form method="post" data-comity-record><input name="username"><input type="password" name="password"></form>',
   }
   for (const [kind, main] of Object.entries(wrongPages))
-    story(`a page ${kind} at the record’s address ends no draft`, async ({ scene }) => {
+    story(`a page ${kind} at the record’s address ends no draft`, onlyInAll, async ({ scene }) => {
       const ann = await scene.annTypes()
       const body = `<!doctype html><title>Away</title>${scriptTag}${main}`
       await ann.page.route(ann.line.url + scene.path, (route) => route.fulfill({ contentType: 'text/html', body }))
@@ -439,7 +447,7 @@ function badInputStories(story: Story): void {
       await scene.isSaved(ann, { phone })
     })
 
-  story('a save whose load finds no form posts nothing, and ends no draft', async ({ scene }) => {
+  story('a save whose load finds no form posts nothing, and ends no draft', onlyInAll, async ({ scene }) => {
     const ann = await scene.annTypes()
     const body = wrongPages['without the form']
     await ann.page.route(ann.line.url + scene.path, (route) => route.fulfill({ contentType: 'text/html', body }))
@@ -467,7 +475,7 @@ function badInputStories(story: Story): void {
     },
   )
 
-  story('a form with a chosen file posts the file', async ({ scene }) => {
+  story('a form with a chosen file posts the file', onlyInAll, async ({ scene }) => {
     const ann = await scene.annTypes()
     const file = { name: 'contract.txt', mimeType: 'text/plain', buffer: Buffer.from('Signed') }
     await ann.field('contract').setInputFiles(file)

@@ -1,5 +1,5 @@
 /** Forms that post, in an app with the habits of Rails: classic, with Turbo, and with htmx. */
-import { test } from './kit.js'
+import { onlyInAll, test, unless } from './kit.js'
 import { fresh, pat, sam, scriptTag } from './pages-app.js'
 import { expect, type Person } from './pages-person.js'
 import { RailsApp } from './pages-rails.js'
@@ -21,17 +21,21 @@ test.describe('classic posts', () => {
     expect(scene.app.passwordOf(scene.id)).toBe(secret)
   })
 
-  story('lock_version refuses a write between the load and the POST, and her next save merges', async ({ scene }) => {
-    const ann = await scene.annTypes()
-    await scene.beforePost(ann, () => scene.job({ name: 'By a job' }))
-    await ann.press('Save')
-    await expect(ann.page.getByText('This record has changed meanwhile')).toBeVisible()
-    await scene.isStored({ name: 'By a job' }, 1)
+  story(
+    'lock_version refuses a write between the load and the POST, and her next save merges',
+    onlyInAll,
+    async ({ scene }) => {
+      const ann = await scene.annTypes()
+      await scene.beforePost(ann, () => scene.job({ name: 'By a job' }))
+      await ann.press('Save')
+      await expect(ann.page.getByText('This record has changed meanwhile')).toBeVisible()
+      await scene.isStored({ name: 'By a job' }, 1)
 
-    await ann.hasBanner()
-    await ann.save()
-    await scene.isSaved(ann, { name: 'By a job', phone: '555 111' }, 2)
-  })
+      await ann.hasBanner()
+      await ann.save()
+      await scene.isSaved(ann, { name: 'By a job', phone: '555 111' }, 2)
+    },
+  )
 
   story('a form with a file asks about a write that her page knows of, and then posts the file', async ({ scene }) => {
     const ann = await scene.annTypes()
@@ -44,7 +48,7 @@ test.describe('classic posts', () => {
     await scene.isSaved(ann, { phone: '555 111', contract: 'Signed' })
   })
 
-  story('a form with a file loads nothing before its POST', async ({ scene }) => {
+  story('a form with a file loads nothing before its POST', onlyInAll, async ({ scene }) => {
     const ann = await scene.annTypes()
     await ann.reads('You have unsaved changes')
     await ann.field('contract').setInputFiles({ name: 'a.txt', mimeType: 'text/plain', buffer: Buffer.from('Signed') })
@@ -53,23 +57,28 @@ test.describe('classic posts', () => {
     await scene.isStored({ phone: '555 111', contract: 'Signed' }, 1)
   })
 
-  story('the values of a POST that was refused before the script came stay in the form', async ({ scene }) => {
-    const ann = await scene.enter('ann')
-    await ann.openList()
-    await routeOnce(ann.page, '**/signal/records.js', (route) => route.abort())
-    await ann.visit(scene.path)
-    await ann.enter({ name: '', phone: '555 111' })
-    await ann.press('Save')
-    await expect(ann.nameError).toBeVisible()
-    await ann.hasDraft('555 111')
-    await scene.shows(ann, { name: '', phone: '555 111' })
-    await ann.enter({ name: 'Renamed' })
-    await ann.save()
-    await scene.isSaved(ann, { name: 'Renamed', phone: '555 111' }, 2)
-  })
+  story(
+    'the values of a POST that was refused before the script came stay in the form',
+    onlyInAll,
+    async ({ scene }) => {
+      const ann = await scene.enter('ann')
+      await ann.openList()
+      await routeOnce(ann.page, '**/signal/records.js', (route) => route.abort())
+      await ann.visit(scene.path)
+      await ann.enter({ name: '', phone: '555 111' })
+      await ann.press('Save')
+      await expect(ann.nameError).toBeVisible()
+      await ann.hasDraft('555 111')
+      await scene.shows(ann, { name: '', phone: '555 111' })
+      await ann.enter({ name: 'Renamed' })
+      await ann.save()
+      await scene.isSaved(ann, { name: 'Renamed', phone: '555 111' }, 2)
+    },
+  )
 
   story(
     'a new record’s form is left alone, also when its refusal shows it at the list’s address',
+    onlyInAll,
     async ({ scene }) => {
       const ann = await scene.annTypes()
       await ann.save()
@@ -86,7 +95,7 @@ test.describe('classic posts', () => {
     },
   )
 
-  story('a POST that takes minutes, as a long upload does, ends its draft', async ({ scene }) => {
+  story('a POST that takes minutes, as a long upload does, ends its draft', onlyInAll, async ({ scene }) => {
     const ann = await scene.opens('ann')
     const tab = await ann.newTab()
     await tab.openList()
@@ -117,34 +126,38 @@ test.describe('classic posts', () => {
     await scene.isStored({}, 0)
   })
 
-  story('the app hears one click and one submit, may cancel it, and may fill a hidden field', async ({ scene }) => {
-    const ann = await scene.enter('ann')
-    await withScript(ann, (form) => {
-      const heard = form.appendChild(document.createElement('output'))
-      form.addEventListener(
-        'click',
-        ({ target }) => (target as Element).matches('[name=commit]') && heard.append('click '),
-      )
-      form.addEventListener('submit', (event) => {
-        if (!heard.value.includes('submit')) event.preventDefault()
-        heard.append('submit ')
-        Object.assign(form.elements.namedItem('customer[credit_limit]') as object, { value: '5' })
+  story(
+    'the app hears one click and one submit, may cancel it, and may fill a hidden field',
+    onlyInAll,
+    async ({ scene }) => {
+      const ann = await scene.enter('ann')
+      await withScript(ann, (form) => {
+        const heard = form.appendChild(document.createElement('output'))
+        form.addEventListener(
+          'click',
+          ({ target }) => (target as Element).matches('[name=commit]') && heard.append('click '),
+        )
+        form.addEventListener('submit', (event) => {
+          if (!heard.value.includes('submit')) event.preventDefault()
+          heard.append('submit ')
+          Object.assign(form.elements.namedItem('customer[credit_limit]') as object, { value: '5' })
+        })
       })
-    })
-    await ann.open(scene.id)
-    await ann.enter({ phone: '555 111' })
-    await ann.press('Save')
-    await expect(ann.page.locator('output')).toHaveText('click submit')
-    await ann.reads('You have unsaved changes')
-    await scene.isStored({}, 0)
-    await ann.enter({ credit_limit: 7 })
-    // The POST is slow, so her draft gets the app's value meanwhile.
-    const tab = await ann.newTab()
-    await tab.openList()
-    await scene.beforePost(ann, () => tab.hasDraft('[credit_limit]":5'))
-    await ann.save()
-    await scene.isSaved(ann, { phone: '555 111', credit_limit: 5 })
-  })
+      await ann.open(scene.id)
+      await ann.enter({ phone: '555 111' })
+      await ann.press('Save')
+      await expect(ann.page.locator('output')).toHaveText('click submit')
+      await ann.reads('You have unsaved changes')
+      await scene.isStored({}, 0)
+      await ann.enter({ credit_limit: 7 })
+      // The POST is slow, so her draft gets the app's value meanwhile.
+      const tab = await ann.newTab()
+      await tab.openList()
+      await scene.beforePost(ann, () => tab.hasDraft('[credit_limit]":5'))
+      await ann.save()
+      await scene.isSaved(ann, { phone: '555 111', credit_limit: 5 })
+    },
+  )
 
   story(
     'an editor that repeats its text into a hidden field replaces no text of a colleague unasked',
@@ -176,6 +189,7 @@ test.describe('classic posts', () => {
 
   story(
     'in a tunnel, a field that no draft has keeps the save in her page, which posts it afterwards',
+    onlyInAll,
     async ({ scene }) => {
       const ann = await scene.enter('ann')
       await withScript(ann, (form) => form.querySelector('textarea')?.setAttribute('data-comity-ignore', ''))
@@ -189,7 +203,7 @@ test.describe('classic posts', () => {
     },
   )
 
-  story('a widget’s hidden field that was empty posts its last value after a refusal', async ({ scene }) => {
+  story('a widget’s hidden field that was empty posts its last value after a refusal', onlyInAll, async ({ scene }) => {
     scene.job({ renewal: '' })
     const ann = await scene.enter('ann')
     await withScript(ann, (form) => {
@@ -216,7 +230,7 @@ test.describe('classic posts', () => {
     ['keeps a colleague’s text that it does not show', fresh.notes, 'Orders each spring.\nPrefers a visit.'],
     ['merges her text', fresh.notes.replace('spring', 'autumn'), 'Orders each autumn.\nPrefers a visit.'],
   ] as const)
-    story(`an editor that fills its textarea at the submit ${title}`, async ({ scene }) => {
+    story(`an editor that fills its textarea at the submit ${title}`, onlyInAll, async ({ scene }) => {
       const ann = await scene.enter('ann')
       await withScript(ann, (form) => {
         const notes = form.querySelector('textarea') as HTMLTextAreaElement
@@ -246,6 +260,7 @@ for (const variant of ['turbo', 'htmx'] as const)
 
     story(
       'a form that is swapped in gets the lock, its errors and a merged save, in one page load',
+      unless(variant === 'turbo'),
       async ({ scene }) => {
         const [ann, ben] = await Promise.all([scene.enter('ann'), scene.opens('ben')])
         const kim = { name: 'Kim', phone: '3' }

@@ -114,7 +114,7 @@ const apps = ["React's actions", 'React Hook Form with zod and `values`', 'React
 for (const [at, app] of apps.entries())
   test(
     `${app}: her draft outlasts the app's query, a save offline, and a save while she types`,
-    unless(at < 3),
+    unless(at < 2),
     async () => {
       const { page } = ann
       await page.goto(`${ann.line.url}/firms-app.html?room=${room}&app=${encodeURIComponent(app)}`)

@@ -80,8 +80,9 @@ test('the worker takes its second script while it holds a lock', async ({ open }
   await tab.close()
 })
 
-test('each chunk that has failed to load is loaded once the server is back', ({ baseURL, open }) =>
-  outliveOutage(`${baseURL}/test/browser/pages/room.html`, open))
+test('each chunk that has failed to load is loaded once the server is back', onlyInAll, ({ baseURL, open }) =>
+  outliveOutage(`${baseURL}/test/browser/pages/room.html`, open),
+)
 
 test('a chunk whose preload by Vite has failed is loaded once the server is back', async ({ open }) => {
   const app = await servePreloadingApp()
@@ -177,7 +178,7 @@ test(
   },
 )
 
-test('a worker that is ended in the middle of a write leaves its database usable', async ({ open }) => {
+test('a worker that is ended in the middle of a write leaves its database usable', onlyInAll, async ({ open }) => {
   const tab = await open()
   await tab.join('ended while writing')
   const rounds = 25
@@ -196,12 +197,16 @@ test('a worker that is ended in the middle of a write leaves its database usable
   await tab.close()
 })
 
-test('a room outlives its neighbour in the worker, and comes back after the death of the worker', async ({ open }) => {
-  const tab = await open()
-  await tab.join('neighbours')
-  expect(await tab.evaluate(leaveAndCrash)).toEqual(asItShouldBe)
-  await tab.close()
-})
+test(
+  'a room outlives its neighbour in the worker, and comes back after the death of the worker',
+  onlyInAll,
+  async ({ open }) => {
+    const tab = await open()
+    await tab.join('neighbours')
+    expect(await tab.evaluate(leaveAndCrash)).toEqual(asItShouldBe)
+    await tab.close()
+  },
+)
 
 test('[L3] a logout that clears the site ends the room, which is not stored again', async ({ open }) => {
   const tab = await open()
