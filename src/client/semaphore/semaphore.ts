@@ -1,4 +1,5 @@
 import { permitLeaseMax, permitsMax, semaphoreNameMax } from '../../machine/semaphore/limits.js'
+import type { SemaphoreRecord } from '../../machine/semaphore/view.js'
 import {
   checkDuration,
   checkInteger,
@@ -125,7 +126,7 @@ export class RoomSemaphore implements Semaphore {
   }
 
   async available(): Promise<number> {
-    const found = await this.#scope.view<{ readonly free: number } | null>('semaphore', this.name)
+    const found = await this.#scope.view<SemaphoreRecord | null>('semaphore', this.name)
     return found?.free ?? this.#permits
   }
 

@@ -18,7 +18,7 @@ describe('a semaphore', () => {
     const { script, sessions } = roomOf('ann', 'bob')
     expect(script.send(sessions.ann, permits('a', 2)).outcome).toMatchObject({ type: 'semaphore.granted', since: 0 })
     expect(script.send(sessions.bob, permits('a', 2)).outcome).toEqual({ type: 'semaphore.queued' })
-    expect(readSemaphore(script.state, 'a')).toEqual({ size: 3, free: 1 })
+    expect(readSemaphore(script.state, 'a')).toMatchObject({ size: 3, free: 1 })
     const { events } = script.send(sessions.ann, give(1))
     const [{ token = 0 } = {}] = semaphoresInUse(script.state)[0]?.holders ?? []
     const outcome = { type: 'semaphore.granted', token, since: 0 }
@@ -62,7 +62,7 @@ describe('a semaphore', () => {
     const { script, sessions } = roomOf('ann', 'bob')
     script.send(sessions.ann, permits('a', 1, { permits: 2 }))
     script.send(sessions.bob, permits('a', 1, { permits: 9 }))
-    expect(readSemaphore(script.state, 'a')).toEqual({ size: 2, free: 0 })
+    expect(readSemaphore(script.state, 'a')).toMatchObject({ size: 2, free: 0 })
     script.send(sessions.ann, give(1))
     script.send(sessions.bob, give(1))
     script.send(sessions.bob, permits('a', 1, { permits: 9 }))
@@ -97,7 +97,7 @@ describe('a resize', () => {
     script.send(sessions.ann, permits('a', 3))
     script.send(sessions.bob, permits('a', 2))
     expect(eventsOf(script.send(sessions.ann, resize('a', 5)))).toEqual(['semaphore.granted'])
-    expect(readSemaphore(script.state, 'a')).toEqual({ size: 5, free: 0 })
+    expect(readSemaphore(script.state, 'a')).toMatchObject({ size: 5, free: 0 })
   })
 
   it('to fewer takes none from a holder: the surplus disappears as permits are returned', () => {
@@ -129,7 +129,7 @@ describe('a resize', () => {
   it('outlasts the users, until the next one declares that size, or it is undone', () => {
     const { script, sessions } = roomOf('ann')
     script.send(sessions.ann, resize('a', 2))
-    expect(readSemaphore(script.state, 'a')).toEqual({ size: 2, free: 2 })
+    expect(readSemaphore(script.state, 'a')).toMatchObject({ size: 2, free: 2 })
     script.send(sessions.ann, permits('a', 1, { permits: 4 }))
     script.send(sessions.ann, give(2))
     expect(readSemaphore(script.state, 'a')?.size).toBe(2)

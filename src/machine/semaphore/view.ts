@@ -5,10 +5,23 @@ import type { MachineState } from '../state.js'
 import { freeOf, grantOf, heldBy, waitingOf } from './queue.js'
 import type { HeldPermits, WaitingPermits } from './state.js'
 
-/** The size, and the number of free permits; null if the semaphore does not exist. */
-export function readSemaphore(state: MachineState, name: string): { size: number; free: number } | null {
-  const semaphore = state.semaphores.byName.get(name)
-  return semaphore ? { size: semaphore.size, free: freeOf(semaphore) } : null
+/** What a page reads. With the requests, it can leave out a grant that its mailbox lacks (X13). */
+export interface SemaphoreRecord {
+  readonly size: number
+  readonly free: number
+  /** In the order of the grants. */
+  readonly held: readonly { readonly peerId: string; readonly count: number }[]
+  /** The peer of each request that waits. */
+  readonly waiting: readonly string[]
+}
+
+/** Null if the semaphore does not exist. */
+export function readSemaphore({ semaphores, sessions }: MachineState, name: string): SemaphoreRecord | null {
+  const semaphore = semaphores.byName.get(name)
+  if (!semaphore) return null
+  const peerOf = ({ session }: WaitingPermits): string => sessions.get(session)?.peerId ?? ''
+  const held = semaphore.held.map((one) => ({ peerId: peerOf(one), count: one.count }))
+  return { size: semaphore.size, free: freeOf(semaphore), held, waiting: semaphore.queue.map(peerOf) }
 }
 
 /** The permits that the session holds or waits for. */

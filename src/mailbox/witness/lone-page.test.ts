@@ -324,4 +324,45 @@ describe("[X13] a lone browser's win that the box lacks", () => {
     await network.advance(100)
     expect(views.map((view) => view())).toEqual(Array(2).fill([peerId, [], peerId]))
   })
+
+  const desksOf = ({ room }: { room: Room }) => room.semaphore('desks', { permits: 5 })
+
+  it('lets no tab count a permit before its call has it', async () => {
+    const { ann, other, network, until, repair } = await withStalledUploads()
+    const permit = follow(desksOf(ann).acquire(2))
+    await network.advance(300)
+    const free = [ann, other].map((tab) => follow(desksOf(tab).available()))
+    await network.advance(300)
+    expect([permit, ...free]).toEqual([{}, {}, {}])
+    repair()
+    await until(() => permit.value && free.every(({ value }) => value === 3), 90_000)
+  })
+
+  it('counts offline only the permits that were told, also beside a request that waits', async () => {
+    const { ann, other, network, done, doubles, repair } = await withStalledUploads()
+    repair()
+    await done(desksOf(ann).acquire(1))
+    doubles.mailbox.passes = ({ call }) => call !== 'put'
+    const asked = [2, 4].map((count) => follow(desksOf(ann).acquire(count)))
+    await network.advance(300)
+    network.goOffline('desk')
+    const free = await done(Promise.all([ann, other].map((tab) => desksOf(tab).available())))
+    expect([asked, free]).toEqual([
+      [{}, {}],
+      [4, 4],
+    ])
+  })
+
+  it('lets no read wait for a request that still waits for its permits', async () => {
+    const { ann, other, network, done, doubles, repair } = await withStalledUploads()
+    repair()
+    const first = await done(desksOf(other).acquire(4))
+    const second = follow(desksOf(ann).acquire(2))
+    await network.advance(3_000)
+    doubles.mailbox.passes = ({ call }) => call !== 'put'
+    expect(await done(desksOf(other).available())).toBe(1)
+    await done(first.release())
+    network.goOffline('desk')
+    expect([await done(desksOf(other).available()), second]).toEqual([5, {}])
+  })
 })

@@ -224,6 +224,7 @@ function isHold({ names }: WinNote): boolean {
 function namesOf(command: AnyCommand): string[] {
   if (command.type === 'lock.acquire') return command.names.map((name) => `lock ${name}`)
   if (command.type === 'lock.request') return [`lock ${command.name}`]
+  if (command.type === 'semaphore.acquire') return [`semaphore ${command.name}`]
   if (command.type === 'election.stand') return [`election ${command.name}`]
   return command.type === 'counter.add' || command.type === 'counter.compareAndSet' ? [`counter ${command.name}`] : []
 }

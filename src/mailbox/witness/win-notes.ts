@@ -18,7 +18,7 @@ export interface KeyEffect {
 export interface WinNote {
   readonly peerId: string
   readonly keys: Map<string, KeyEffect>
-  /** As `counter NAME`, `lock NAME` or `election NAME`. */
+  /** As `counter NAME`, `lock NAME`, `semaphore NAME` or `election NAME`. */
   readonly names: readonly string[]
 }
 

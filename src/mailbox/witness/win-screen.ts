@@ -14,6 +14,7 @@ import type {
 } from '../../contract/messages.js'
 import type { CalendarRecord } from '../../machine/calendar/calendar.js'
 import type { ElectionRecord } from '../../machine/election/view.js'
+import type { SemaphoreRecord } from '../../machine/semaphore/view.js'
 import { isKeyUnder } from '../../shared/library-keys.js'
 import { hashOf } from '../../shared/value-hash.js'
 import { tellAfter } from './box-check.js'
@@ -148,6 +149,7 @@ export class WinScreen implements Screen {
     if (call.type !== 'view') return { answer, wins: [] }
     if (call.primitive === 'counter')
       return { answer, wins: this.#wins.hiding(`counter ${call.name}`, ({ command }) => !command), isUnknown: true }
+    if (call.primitive === 'semaphore' && answer) return this.#withoutPermits(call.name, answer as SemaphoreRecord)
     if (call.primitive === 'calendar') {
       const record = answer as CalendarRecord
       const hidden = record.bookings.map(({ key, value }) => this.#hidden(key, { value, revision: -1 }))
@@ -156,6 +158,20 @@ export class WinScreen implements Screen {
     }
     const hidden = call.primitive === 'store' ? this.#hidden(call.name, answer as StoreRecord | null) : undefined
     return { answer: hidden?.before === undefined ? answer : recordOf(hidden.before), wins: hidden?.wins ?? [] }
+  }
+
+  /** A page may have several requests. Those of its notes that wait no longer are about its latest grants. */
+  #withoutPermits(name: string, record: SemaphoreRecord): Screened {
+    const subject = `semaphore ${name}`
+    const granted = this.#wins.of(subject)
+    for (const peerId of record.waiting) removeLast(granted, ({ note }) => note.peerId === peerId)
+    const held = [...record.held]
+    const wins = this.#wins.hiding(
+      subject,
+      (win) => granted.includes(win) && removeLast(held, ({ peerId }) => peerId === win.note.peerId),
+    )
+    const free = held.reduce((left, { count }) => left - count, record.size)
+    return { answer: { ...record, free: Math.max(0, free) }, wins }
   }
 
   #screen(id: WatchId, target: Target, value: Watched): Watched | null {
@@ -292,6 +308,12 @@ export class WinScreen implements Screen {
 
 function haveEnded(wins: readonly Win[]): boolean {
   return wins.every(({ hasEnded }) => hasEnded)
+}
+
+/** Returns false if no item is chosen. */
+function removeLast<T>(items: T[], isChosen: (item: T) => boolean): boolean {
+  const at = items.map(isChosen).lastIndexOf(true)
+  return at >= 0 && items.splice(at, 1).length > 0
 }
 
 function isSamePart(one: Withheld, other: Withheld): boolean {
