@@ -23,7 +23,7 @@ export function watchLapse(connection: RoomConnection, lease: number, lapse: () 
 
   /** Returns the time that the hold has left, ms. */
   function look(): number {
-    const [now, since] = [clock.now(), leaseClock.confirmedAt(grantedAt)]
+    const [now, since] = [clock.now(), leaseClock.confirmedAt(grantedAt, lease)]
     const elapsed = elapsedAtMost(lookedAt, now)
     const hasPaused = elapsed > Math.min(pauseMin, now.monotonic - lookedAt.monotonic + stepMin)
     lookedAt = now
@@ -46,7 +46,7 @@ export function watchLapse(connection: RoomConnection, lease: number, lapse: () 
 
   // The worker's messages also reach a hidden page whose timers fire once a minute.
   const stopListening = connection.listen({ clocks: look })
-  lookIn(leaseClock.left(lease, leaseClock.confirmedAt(grantedAt)))
+  lookIn(leaseClock.left(lease, leaseClock.confirmedAt(grantedAt, lease)))
   return () => {
     timer?.cancel()
     stopListening()

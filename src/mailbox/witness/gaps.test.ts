@@ -419,8 +419,7 @@ describe('[X10] a lone page decides on fresh data', () => {
     },
   )
 
-  // After about 4 s of a partition, she has gone on as a group of her own, and the server has confirmed her lease.
-  it.each(everyNth([3_000, 2_000, 2_500], 3))(
+  it.each(everyNth([4_000, 3_000, 3_500], 3))(
     '[S14] her lock has one holder if their link breaks, and her line falls silent %i ms later',
     async (ms) => {
       const { ann, ben, doubles, network, done } = await together(2)

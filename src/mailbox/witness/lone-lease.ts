@@ -27,6 +27,11 @@ export class LoneLease {
     this.#answeredAt = parts.peer.connection.clock.now()
   }
 
+  /** When another computer has last answered this page. */
+  get answeredAt(): Instant {
+    return this.#answeredAt
+  }
+
   /** Called before each ping, which would hide the answer to the last one. */
   pings(): void {
     this.#hearPong()
