@@ -67,6 +67,19 @@ describe('[S5] a confirmation of a page\u2019s time', () => {
     expect(echoes()).toEqual([])
   })
 
+  it.each([
+    [['me', 'bob'], 3_000, 1],
+    [['me', 'bob', 'cy'], 3_000, 1],
+    [['me', 'bob'], 0, 0],
+    [['me', 'cy', 'di'], 3_000, 0],
+    [['me', 'bob', 'cy', 'di'], 3_000, 0],
+  ])('needs no round only from a slow majority: the voters %j, %i ms apart', (voters, quorumTrip, count) => {
+    Object.assign(context, { quorumTrip })
+    Object.assign(context.core, { hasQuorum: true, configuration: { ...context.core.configuration, voters } })
+    alive(50)
+    expect(echoes()).toHaveLength(count)
+  })
+
   it('covers only the latest message of a session before a round', () => {
     alive(50)
     alive(60)

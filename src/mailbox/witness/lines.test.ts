@@ -41,17 +41,16 @@ async function pair(seed: string) {
 describe('[X10] a line gets slow', () => {
   const jumps = [600, 0, 300].flatMap((after) =>
     [['ann'], ['ben'], ['ann', 'ben']].flatMap((slow) =>
-      (['ann', 'ben'] as const).map((name) => [name, slow, 2_500, after] as const),
+      (['ann', 'ben'] as const).map((name) => [name, slow, 3_000, after] as const),
     ),
   )
-  // At 3 s a confirmation is up to 14 s old when the next one comes, so about one run in thirty loses the lock. These do not.
-  const slowest = [
-    ['ann', ['ann'], 3_000, 600],
-    ['ben', ['ann', 'ben'], 3_000, 0],
+  const hardest = [
+    // The follower sends nothing while it misses its leader, so its next confirmation comes late.
+    ['ben', ['ann'], 3_000, 600],
     // Signaling's pong comes after the follower has missed its leader for 1.5 s.
     ['ann', ['ben'], 3_200, 0],
   ] as const
-  it.each([...everyNth(jumps, 11), ...slowest])(
+  it.each([...everyNth(jumps, 11), ...hardest])(
     '%s keeps her lock if the round trip of %j jumps to %i ms, %i ms after a write',
     async (name, slow, tripMs, after) => {
       const trip = await pair(`jump ${after}`)
@@ -67,7 +66,7 @@ describe('[X10] a line gets slow', () => {
       const sendInBursts = (from: string, to: string): void => {
         ether.unblock(from, to)
         ether.block(from, to, false)
-        doubles.world.after(Math.min(tripMs, 3_000), 'the next burst', () => sendInBursts(from, to))
+        doubles.world.after(3_000, 'the next burst', () => sendInBursts(from, to))
       }
       await network.advance(300)
       sendInBursts(ann.room.peerId, ben.room.peerId)
