@@ -64,7 +64,7 @@ describe('[S20] a holder is told first although both sides reach the server', ()
   const sweep = sides.flatMap((side) =>
     (['partition', 'links'] as const).flatMap((fault) => instants.map((ms): Story => [...side, fault, ms])),
   )
-  const due = (turns: number): Story[] => inTurns([], range(sweep.length), turns).flatMap((i) => sweep.slice(i, i + 1))
+  const due = (n: number): Story[] => inTurns([], range(sweep.length), n).flatMap((i) => sweep.slice(i, i + 1))
 
   async function play([count, holder, apart, fault, silentAfter]: Story, { hasMailbox = true, writes = false } = {}) {
     const trip = await withWaiter(count, holder, holder === 'ann' ? 'ben' : 'ann', hasMailbox)
