@@ -74,8 +74,8 @@ describe('[S20] a holder is told first although both sides reach the server', ()
     if (writes) trip.writeEachSecond(holder)
     await network.advance(silentAfter)
     doubles.setLine(holder, 'silent')
-    // Without a mailbox, a minority does not go on.
-    if (hasMailbox) await until(() => seen.his, 45_000)
+    // A minority does not go on without a mailbox, or while a member answers its probes.
+    if (hasMailbox && (fault === 'partition' || apart === holder)) await until(() => seen.his, 45_000)
     else await network.advance(30_000)
     expect(seen.isTwice).toBe(false)
   }
@@ -84,7 +84,7 @@ describe('[S20] a holder is told first although both sides reach the server', ()
   const failed: Story[] = [
     [2, 'ann', 'ann', 'partition', 13_000],
     [2, 'ben', 'ben', 'partition', 17_000],
-    [3, 'ann', 'ann', 'partition', 5_000],
+    [3, 'ben', 'ben', 'partition', 22_000],
     [3, 'ann', 'ben', 'partition', 17_000],
   ]
   it.each([...failed, ...due(23)])(title, (...story) => play(story))

@@ -20,6 +20,8 @@ const goneOnWithin = 9_000
 const boxFailsAfter = 500
 /** A lost member is back once it has been connected for this long, ms. A fork's first list still has those that it leaves. */
 const backAfter = 100
+/** A rival can still count as connected for this long after it has named this page, ms. */
+const missedWithin = 3_000
 /** After this long, a lost member counts only while signaling shows it outside the room, ms. */
 const lostFor = 20_000
 
@@ -44,10 +46,8 @@ export class Rivals {
   #heard: readonly string[] = []
   /** This page's history at that look. */
   #history: string | undefined
-  /** The copies that the box had before the first loss, or that this page has judged. */
-  #judged = new Set<string>()
-  /** By the peer id of each rival that has named this page, the holds of that time. */
-  readonly #claims = new Map<string, readonly Request[]>()
+  /** By the peer id of each rival that has named this page: the holds of that time, and when the page has read that. */
+  readonly #claims = new Map<string, { readonly holds: readonly Request[]; readonly at: number }>()
   /** No rival had gone on by then. */
   #clearAt: Instant | undefined
   /** The start of the last read, and of the first one since the last that has succeeded. */
@@ -69,9 +69,10 @@ export class Rivals {
     this.#follow(abroad, facts)
     // No page forks a room that has a keeper.
     if (facts.knowsKeeper) this.#lost.clear()
-    for (const [rival, holds] of this.#claims)
-      if (this.#isHere(rival) || !holds.some((hold) => requests.includes(hold) && hold.isExcluding))
-        this.#claims.delete(rival)
+    for (const [rival, { holds, at }] of this.#claims) {
+      const isBack = this.#heard.includes(rival) && !this.#lost.has(rival) && facts.now >= at + missedWithin
+      if (isBack || !holds.some((hold) => requests.includes(hold) && hold.isExcluding)) this.#claims.delete(rival)
+    }
     const isHolding = requests.some(({ isExcluding }) => isExcluding)
     this.#forget(abroad, isHolding)
     const lost = [...this.#lost.values()].filter(({ backAt }) => backAt === undefined)
@@ -87,7 +88,6 @@ export class Rivals {
   #follow(abroad: readonly MemberRecord[], { isReady, now }: WitnessFacts): void {
     const [{ status, leaseClock }, history] = [this.#parts.peer.connection, this.#history]
     const heard = abroad.flatMap(({ peerId, connected }) => (isReady && connected ? peerId : []))
-    if (this.#lost.size === 0) this.#judged = new Set(this.#box.copies.keys())
     for (const [peerId, lost] of this.#lost) {
       lost.backAt = heard.includes(peerId) ? (lost.backAt ?? now) : undefined
       if (now >= (lost.backAt ?? Infinity) + backAfter) this.#lost.delete(peerId)
@@ -105,10 +105,6 @@ export class Rivals {
     }
     this.#heard = heard
     this.#history = status?.history
-  }
-
-  #isHere(peerId: string): boolean {
-    return this.#heard.includes(peerId) && !this.#lost.has(peerId)
   }
 
   #forget(abroad: readonly MemberRecord[], isHolding: boolean): void {
@@ -144,13 +140,11 @@ export class Rivals {
   /** Any read may find a rival's copy, which this page's next copy then replaces. */
   #judge(): void {
     const { peerId, connection } = this.#parts.peer
-    if (this.#lost.size === 0) return
     const holds = connection.requests.filter(({ isExcluding }) => isExcluding)
-    for (const { id, content } of this.#box.sound) {
-      const rival = !this.#judged.has(id) && writerThatMisses(content.stamp, peerId)
-      if (rival && !this.#isHere(rival) && !this.#claims.has(rival)) this.#claims.set(rival, holds)
+    for (const { content } of this.#box.sound) {
+      const rival = writerThatMisses(content.stamp, peerId)
+      if (rival && !this.#claims.has(rival)) this.#claims.set(rival, { holds, at: this.#now.monotonic })
     }
-    this.#judged = new Set(this.#box.copies.keys())
   }
 
   get #now(): Instant {
