@@ -70,8 +70,12 @@ export class Rivals {
     // No page forks a room that has a keeper.
     if (facts.knowsKeeper) this.#lost.clear()
     for (const [rival, { holds, at }] of this.#claims) {
-      const isBack = this.#heard.includes(rival) && !this.#lost.has(rival) && facts.now >= at + missedWithin
-      if (isBack || !holds.some((hold) => requests.includes(hold) && hold.isExcluding)) this.#claims.delete(rival)
+      const isBack = this.#lost.size === 0 || (this.#heard.includes(rival) && !this.#lost.has(rival))
+      if (
+        (isBack && facts.now >= at + missedWithin) ||
+        !holds.some((hold) => requests.includes(hold) && hold.isExcluding)
+      )
+        this.#claims.delete(rival)
     }
     const isHolding = requests.some(({ isExcluding }) => isExcluding)
     this.#forget(abroad, isHolding)
