@@ -84,13 +84,15 @@ describe('[S20] a holder is told first although both sides reach the server', ()
   const failed: Story[] = [
     [2, 'ann', 'ann', 'partition', 13_000],
     [2, 'ben', 'ben', 'partition', 17_000],
+    [3, 'ben', 'ben', 'partition', 5_500],
     [3, 'ben', 'ben', 'partition', 22_000],
     [3, 'ann', 'ben', 'partition', 17_000],
   ]
   it.each([...failed, ...due(23)])(title, (...story) => play(story))
 
-  it.each([...failed.slice(0, 1), ...due(47)])(`${title}, while she writes`, (...story) =>
-    play(story, { writes: true }),
+  it.each([[3, 'ann', 'ben', 'partition', 16_000] satisfies Story, ...due(47)])(
+    `${title}, while she writes`,
+    (...story) => play(story, { writes: true }),
   )
 
   for (const story of due(47)) it(`${story.join()}, without a mailbox`, () => play(story, { hasMailbox: false }))

@@ -22,6 +22,8 @@ const boxFailsAfter = 500
 const backAfter = 100
 /** A rival can still count as connected for this long after it has named this page, ms. */
 const missedWithin = 3_000
+/** The other side may date the same loss this much later, ms. */
+const noticedWithin = 5_000
 /** After this long, a lost member counts only while signaling shows it outside the room, ms. */
 const lostFor = 20_000
 
@@ -60,7 +62,8 @@ export class Rivals {
     this.#reader = reader
     this.#box = box
     reader.onread = () => this.#judge()
-    reader.lost = () => [...this.#lost].map(([peerId, { contact }]) => [peerId, elapsedAtMost(contact, this.#now)])
+    reader.lost = () =>
+      [...this.#lost].map(([peerId, { contact }]) => [peerId, elapsedAtMost(contact, this.#now) - noticedWithin])
   }
 
   /** `abroad`: the members in other browsers. `answeredAt`: when another computer has last answered this page. */
@@ -81,11 +84,15 @@ export class Rivals {
     this.#forget(abroad, isHolding)
     const lost = [...this.#lost.values()].filter(({ backAt }) => backAt === undefined)
     // With the majority of its old history, this page has only rivals that count from their forks.
-    const isEarly = ({ contact, history }: Lost): boolean =>
-      !(facts.isReady && history === this.#history) && elapsedAtMost(contact, this.#now) < goneOnWithin
-    if (!isHolding || lost.length === 0 || lost.some(isEarly)) this.#unansweredSince = undefined
+    const isEarly = lost.some(
+      ({ contact, history }) =>
+        !(facts.isReady && history === this.#history) && elapsedAtMost(contact, this.#now) < goneOnWithin,
+    )
+    const [first, last] = [lost[0], lost.at(-1)?.contact]
+    // Reads from before the majority was lost count only up to the last contact with it.
+    if (isEarly && last && later(last, this.#clearAt) !== last) this.#clearAt = last
+    if (!isHolding || !first || isEarly) this.#unansweredSince = undefined
     else this.#read(facts.isAnswered && facts.state !== 'cut-off', answeredAt)
-    const [first] = lost
     leaseClock.unrivalledAt = first ? later(first.contact, this.#clearAt) : null
   }
 
