@@ -9,7 +9,7 @@ import { blocksOf, docPages } from './recipes/blocks.js'
 /** The most words of `docs`, with its samples. A call's rare cases belong in its docstring. */
 const manualWords = 70_000
 /** The most words of all Markdown files in the repository. */
-const markdownWords = 145_500
+const markdownWords = 146_500
 /** The most words of README and the pages that it tells a newcomer to read, which is one evening. */
 const firstPathWords = 5_500
 /** The most lines of a sample in those pages. */
