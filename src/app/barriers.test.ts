@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import type { BarrierOptions, Room } from '../index.js'
 import { observeSaving } from '../mailbox/index.js'
 import { roomsOf } from './index.js'
@@ -51,30 +52,39 @@ describe('a barrier in a room of `openRoom`', () => {
     expect([cat.view.current.phase, cat.arrived()]).toEqual([1, [cat.user]])
   })
 
-  it("counts each call with `count: 'peers'`", async () => {
+  it.runIf(isThorough)("counts each call with `count: 'peers'`", async () => {
     const { ann, done } = await planMeeting({ count: 'peers' })
     const [{ arrived }] = await done(Promise.all([ann.barrier.wait(), ann.barrier.wait()]))
     expect(arrived).toEqual([ann.room.peerId, ann.room.peerId])
   })
 
-  it.each([{}, { count: 'users' }] as const)('counts a saved move whose tab has closed, with %o', async (options) => {
-    const { ann, enter, network, done, until } = await planMeeting(options)
-    ann.barrier.wait({ value: 'rock' }).catch(ignore)
-    await until(() => ann.arrived().length === 1)
-    await ann.saved()
-    await ann.shows('Saved')
-    await ann.close()
-    await network.advance(3_600_000)
-    const ben = await enter('ben')
-    await network.advance(30_000)
-    const { phase, values } = await done(ben.barrier.wait({ value: 'paper' }))
-    expect([phase, Object.fromEntries(values)]).toEqual([1, { [ann.user]: 'rock', [ben.user]: 'paper' }])
-  })
+  it.each(everyNth([{}, { count: 'users' }] as const, 2))(
+    'counts a saved move whose tab has closed, with %o',
+    async (options) => {
+      const { ann, enter, network, done, until } = await planMeeting(options)
+      ann.barrier.wait({ value: 'rock' }).catch(ignore)
+      await until(() => ann.arrived().length === 1)
+      await ann.saved()
+      await ann.shows('Saved')
+      await ann.close()
+      await network.advance(3_600_000)
+      const ben = await enter('ben')
+      await network.advance(30_000)
+      const { phase, values } = await done(ben.barrier.wait({ value: 'paper' }))
+      expect([phase, Object.fromEntries(values)]).toEqual([1, { [ann.user]: 'rock', [ben.user]: 'paper' }])
+    },
+  )
 
-  it.each([
-    ['an arrival without a value', {}, undefined],
-    ['a move with `lasting: false`', { lasting: false }, 'rock'],
-  ])('ends %s with its page, also after a round of moves', async (_, options, value) => {
+  it.each(
+    everyNth(
+      [
+        ['an arrival without a value', {}, undefined],
+        ['a move with `lasting: false`', { lasting: false }, 'rock'],
+      ] as const,
+      2,
+      1,
+    ),
+  )('ends %s with its page, also after a round of moves', async (_, options, value) => {
     const { ann, enter, network, done, until } = await planMeeting(options)
     const ben = await enter('ben')
     await done(Promise.all([ann.barrier.wait({ value: 'rock' }), ben.barrier.wait({ value: 'paper' })]))
@@ -85,7 +95,7 @@ describe('a barrier in a room of `openRoom`', () => {
     expect([ben.view.current.phase, ben.arrived()]).toEqual([2, []])
   })
 
-  it('passes a phase with a move and a party, and gives each phase a new seed', async () => {
+  it.runIf(isThorough)('passes a phase with a move and a party, and gives each phase a new seed', async () => {
     const { ann, enter, done } = await planMeeting()
     const party = await done((await enter('ben')).barrier.join())
     const seeds = new Set<number>()
@@ -97,7 +107,7 @@ describe('a barrier in a room of `openRoom`', () => {
     expect(seeds.size).toBe(3)
   })
 
-  it('takes the move of a person who has arrived without one', async () => {
+  it.runIf(isThorough)('takes the move of a person who has arrived without one', async () => {
     const { ann, enter, done } = await planMeeting()
     const ben = await enter('ben')
     const calls = [ann.barrier.wait(), ann.barrier.wait({ value: 'rock' }), ben.barrier.wait()]
@@ -132,7 +142,7 @@ describe('a barrier in a room of `openRoom`', () => {
     expect([...values.values()].sort()).toEqual(['paper', 'rock'])
   })
 
-  it('waits for a player who thinks for 35 s', async () => {
+  it.runIf(isThorough)('waits for a player who thinks for 35 s', async () => {
     const { ann, enter, network, done } = await planMeeting({ parties: 1 })
     const ben = await enter('ben')
     await done(Promise.all([ann.barrier.join(), ben.barrier.join()]))
@@ -155,7 +165,7 @@ describe('a ballot in a room of `openRoom`', () => {
     expect(votes).toHaveLength(2)
   })
 
-  it('keeps the vote of a closed tab, and waits for a person who thinks for 35 s', async () => {
+  it.runIf(isThorough)('keeps the vote of a closed tab, and waits for a person who thinks for 35 s', async () => {
     const { ann, enter, network, done, until } = await planMeeting()
     const [ben, cat] = [await enter('ben'), await enter('cat')]
     const asked = vi.fn(accept)

@@ -1,6 +1,6 @@
 /** Games and ballots that outlast their pages, in a room of `openRoom` and without options. */
 import { describe, expect, it } from 'vitest'
-import { everyNth } from '../../test/thorough.js'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import type { Room, Verdict, Vote } from '../index.js'
 import { observeSaving } from '../mailbox/index.js'
 import type { MemoryPage } from '../testing/page.js'
@@ -30,7 +30,7 @@ describe('[S19] the first game of a room', () => {
     [10, '~'.repeat(60_000)],
   ] as const
 
-  it.each(everyNth(cases, 2))(
+  it.runIf(isThorough).each(everyNth(cases, 2))(
     'keeps its round, its result and a saved move while %i more are played',
     async (count, move) => {
       const { enter, done, until, network } = await planRoom()
@@ -119,16 +119,19 @@ describe('[S25] a ballot', () => {
     },
   )
 
-  it.each(everyNth(['after', 'before'], 2))('asks once, and answers a proposer that wakes %s its end', async (when) => {
-    const { ann, ben, cat, verdict, network, done } = await planBallot('ben', 'cat')
-    ann.page.freeze(20_000)
-    await network.advance(when === 'before' ? 25_000 : 15_000)
-    await ben.accept()
-    expect(await done(verdict)).toMatchObject({ outcome: 'accepted', silent: [cat.user] })
-    expect(cat.questions).toHaveLength(1)
-  })
+  it.runIf(isThorough).each(everyNth(['after', 'before'], 2))(
+    'asks once, and answers a proposer that wakes %s its end',
+    async (when) => {
+      const { ann, ben, cat, verdict, network, done } = await planBallot('ben', 'cat')
+      ann.page.freeze(20_000)
+      await network.advance(when === 'before' ? 25_000 : 15_000)
+      await ben.accept()
+      expect(await done(verdict)).toMatchObject({ outcome: 'accepted', silent: [cat.user] })
+      expect(cat.questions).toHaveLength(1)
+    },
+  )
 
-  it('is withdrawn by a signal that aborts while its proposer is offline', async () => {
+  it.runIf(isThorough)('is withdrawn by a signal that aborts while its proposer is offline', async () => {
     const { ben, withdrawal, network } = await planBallot('ben')
     network.goOffline('ann')
     await network.advance(15_000)
@@ -139,7 +142,7 @@ describe('[S25] a ballot', () => {
     expect(ben.questions).toHaveLength(1)
   })
 
-  it('counts a voter as silent as soon as he calls `leave()`', async () => {
+  it.runIf(isThorough)('counts a voter as silent as soon as he calls `leave()`', async () => {
     const { ben, verdict, network, done } = await planBallot('ben')
     let ended: Verdict | undefined
     void verdict.then((one) => (ended = one))
@@ -159,7 +162,9 @@ describe('[S25] a ballot', () => {
     },
   )
 
-  it.each(everyNth(['stands in a dialog', 'reloads', 'is offline for 5 s', 'leaves in a second tab'], 4))(
+  it
+    .runIf(isThorough)
+    .each(everyNth(['stands in a dialog', 'reloads', 'is offline for 5 s', 'leaves in a second tab'], 4))(
     'waits for a voter who %s',
     async (what) => {
       const { ben, sit, verdict, network, done } = await planBallot('ben')
@@ -178,7 +183,7 @@ describe('[S25] a ballot', () => {
     },
   )
 
-  it('stays ended for a silent voter who returns after all have left', async () => {
+  it.runIf(isThorough)('stays ended for a silent voter who returns after all have left', async () => {
     const { ann, ben, sit, verdict, network, done } = await planBallot('ben')
     await ben.close()
     expect(await done(verdict)).toMatchObject({ outcome: 'undecided' })
@@ -188,7 +193,7 @@ describe('[S25] a ballot', () => {
     expect(again.questions).toEqual([])
   })
 
-  it('is not ended by an offline page, which cannot tell who has gone', async () => {
+  it.runIf(isThorough)('is not ended by an offline page, which cannot tell who has gone', async () => {
     const { ann, ben, cat, verdict, network, done } = await planBallot('ben', 'cat')
     network.goOffline('ann')
     await network.advance(30_000)

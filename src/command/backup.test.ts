@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join as joinPath } from 'node:path'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { Doc } from 'yjs'
+import { isThorough } from '../../test/thorough.js'
 import { decodeBackup, encodeBackup } from '../host/backup/format.js'
 import { createSecret, join, roomAddress } from '../node/index.js'
 import { encodeValue } from '../shared/value.js'
@@ -56,7 +57,7 @@ it('copies a private room into an open one, at a server with tokens', async () =
   expect((await next.store.get('b'))?.value).toBe(2)
 })
 
-it('imports more than 4,096 keys', async () => {
+it.runIf(isThorough)('imports more than 4,096 keys', async () => {
   const server = await createSignalingServer({ host: '127.0.0.1', port: 0 })
   const folder = temporaryPath()
   const room = await join('hall', { signaling: server.url, directory: joinPath(folder, 'rooms') })

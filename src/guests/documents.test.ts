@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import * as Y from 'yjs'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import type { ComityError } from '../index.js'
 import { ComityProvider, GuestProvider } from '../yjs/index.js'
 import type { Guest } from './index.js'
@@ -31,16 +32,21 @@ it("[U8] an author's edits and cursor reach the room and other guests, and a rea
   expect([reader.errors, ann.errors]).toEqual([[], []])
 })
 
-it.for([
-  ['red; background: url(https://example.org/seen)', false],
-  ['URL(//example.org)', false],
-  ['image-set("//example.org" 1x)', false],
-  ['u\\72l(//example.org)', false],
-  [['url(//example.org)'], false],
-  ['#1d6fd133', true],
-  ['hsl(210 65% 40% / 20%)', true],
-  ['color-mix(in srgb, var(--own), rgba(0, 0, 0, 0.2))', true],
-])("a cursor's colour %j reaches other members and guests: %s", async ([color, isColor]) => {
+it.for(
+  everyNth(
+    [
+      ['red; background: url(https://example.org/seen)', false],
+      ['URL(//example.org)', false],
+      ['image-set("//example.org" 1x)', false],
+      ['u\\72l(//example.org)', false],
+      [['url(//example.org)'], false],
+      ['#1d6fd133', true],
+      ['hsl(210 65% 40% / 20%)', true],
+      ['color-mix(in srgb, var(--own), rgba(0, 0, 0, 0.2))', true],
+    ],
+    3,
+  ),
+)("a cursor's colour %j reaches other members and guests: %s", async ([color, isColor]) => {
   const { ann, editor, open, network } = await createDesk()
   const [bob, reader, author] = [await editor('bob', false), await open('reader'), await open('author')]
 
@@ -120,7 +126,7 @@ it('[U8] a mayEdit that throws, or that returns a promise, allows nothing', asyn
   expect(ann.errors).toMatchObject([{ name: 'ShareError', cause: { message: 'no list of authors' } }])
 })
 
-it.for(['close', 'crash', 'freeze'] as const)(
+it.for(everyNth(['close', 'crash', 'freeze'] as const, 3, 1))(
   '[U8] no edit of an author is lost at any instant at which its member does %s',
   { timeout: 120_000 },
   async (end) => {
@@ -162,7 +168,7 @@ it('[U8] a slow guest catches up in one step', async () => {
   expect(updates).toBeLessThan(5)
 })
 
-it('[U13] an edit or a cursor past its limit gets a named refusal, and the link stays', async () => {
+it.runIf(isThorough)('[U13] an edit or a cursor past its limit gets a named refusal, and the link stays', async () => {
   const { ann, open, network } = await createDesk()
   const author = await open('author')
   const errors: ComityError[] = []

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { peerOf } from '../client/entry-peer.js'
 import type { JoinOptions } from '../index.js'
 import { fillStore } from '../testing/test-full-store.js'
@@ -57,7 +58,7 @@ describe('revoke', () => {
     }
   })
 
-  it('[U6] with keepGuests admits only the users that were online', async () => {
+  it.runIf(isThorough)('[U6] with keepGuests admits only the users that were online', async () => {
     const { ann, bob, guest, soon, attempt, network } = await two()
     const ticket = await soon(ann.guests.invite())
     const [eve, joe] = [await guest(ticket, 'eve'), await guest(ticket, 'joe')]
@@ -132,7 +133,7 @@ describe('an ended access', () => {
     await expect(soon(visiting)).rejects.toMatchObject({ reason: 'revoked' })
   })
 
-  it.for(['ann', 'bob'])('[U6] stays ended through a merge, when %s has ended it apart', async (name) => {
+  it.for(everyNth(['ann', 'bob'], 2))('[U6] stays ended through a merge, when %s has ended it apart', async (name) => {
     const options = { partition: 'continue' } as const
     const { ann, bob, member, guest, soon, network, attempt } = await two(options)
     const [own, other] = name === 'ann' ? [ann, bob] : [bob, ann]

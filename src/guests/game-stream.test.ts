@@ -40,13 +40,17 @@ async function seat(members: number, latency: number, seed = 'stream') {
 
 const steady = movesOf(isThorough ? 400 : 60).map((word, i) => (i % 7 === 3 ? 'no' : word))
 
-it('[U10] each of 20 actions a second takes at most 1.5 round trips', { timeout: 600_000 }, async () => {
-  const { play, ann } = await seat(1, roundTrip / 2)
-  const { results, times } = await play(steady)
-  expect(results).toEqual(steady.map(expectedOf))
-  expect(ann.game.current).toEqual(steady.filter(isMove))
-  expect(times.at(-1)).toBeLessThanOrEqual(1.5 * roundTrip)
-})
+it.runIf(isThorough)(
+  '[U10] each of 20 actions a second takes at most 1.5 round trips',
+  { timeout: 600_000 },
+  async () => {
+    const { play, ann } = await seat(1, roundTrip / 2)
+    const { results, times } = await play(steady)
+    expect(results).toEqual(steady.map(expectedOf))
+    expect(ann.game.current).toEqual(steady.filter(isMove))
+    expect(times.at(-1)).toBeLessThanOrEqual(1.5 * roundTrip)
+  },
+)
 
 it('[U10] no lag builds up if the members are a round trip apart too', { timeout: 600_000 }, async () => {
   const { play } = await seat(3, roundTrip / 2)
@@ -56,7 +60,7 @@ it('[U10] no lag builds up if the members are a round trip apart too', { timeout
   expect(times[times.length / 2]).toBeLessThanOrEqual(3 * roundTrip)
 })
 
-it('[U10] a refusal by mayAct costs the actions behind it one round trip', async () => {
+it.runIf(isThorough)('[U10] a refusal by mayAct costs the actions behind it one round trip', async () => {
   const { play, ann } = await seat(1, roundTrip / 2)
   const words = movesOf(40).map((word, i) => (i % 10 === 3 ? 'forbidden' : word))
   const { results, times } = await play(words)
@@ -74,45 +78,53 @@ it('[U13] a row of refusals by mayAct takes about a round trip for each', async 
 
 const faults = ['the only member reloads', 'its member closes', 'its member crashes', 'its member is cut off']
 
-it.each(faults)('[U10] each action of a stream gets its result if %s', { timeout: 600_000 }, async (fault) => {
-  const words = ['a', 'no', 'b', 'forbidden', 'forbidden', 'c', 'no', 'd', 'forbidden', 'e']
-  for (let at = 5; at < 200; at += isThorough ? 5 : fault === faults[0] ? 45 : 100) {
-    const { network, dealer, laptop, ann, clock, play } = await seat(fault === faults[0] ? 1 : 3, 10, `at ${at}`)
-    const played = play(words, 10)
-    await new Promise<void>((resolve) => clock.setTimer(resolve, at))
-    if (fault.endsWith('cut off')) network.partition(['laptop'], ['tablet', 'third', 'ann'])
-    else if (fault.endsWith('crashes')) laptop.page.crash()
-    else laptop.page.close()
-    if (fault === faults[0]) await dealer('laptop')
-    expect((await played).results, `at ${at}`).toEqual(words.map(expectedOfRepeat))
-    network.heal()
-    await network.advance(5_000)
-    await ann.act('f')
-    expect(ann.game.current, `at ${at}`).toEqual([...words.filter(isMove), 'f'])
-    expect(ann.errors).toEqual([])
-    await network.close()
-  }
-})
+it.each(isThorough ? faults : faults.slice(0, 1))(
+  '[U10] each action of a stream gets its result if %s',
+  { timeout: 600_000 },
+  async (fault) => {
+    const words = ['a', 'no', 'b', 'forbidden', 'forbidden', 'c', 'no', 'd', 'forbidden', 'e']
+    for (let at = 5; at < 200; at += isThorough ? 5 : 45) {
+      const { network, dealer, laptop, ann, clock, play } = await seat(fault === faults[0] ? 1 : 3, 10, `at ${at}`)
+      const played = play(words, 10)
+      await new Promise<void>((resolve) => clock.setTimer(resolve, at))
+      if (fault.endsWith('cut off')) network.partition(['laptop'], ['tablet', 'third', 'ann'])
+      else if (fault.endsWith('crashes')) laptop.page.crash()
+      else laptop.page.close()
+      if (fault === faults[0]) await dealer('laptop')
+      expect((await played).results, `at ${at}`).toEqual(words.map(expectedOfRepeat))
+      network.heal()
+      await network.advance(5_000)
+      await ann.act('f')
+      expect(ann.game.current, `at ${at}`).toEqual([...words.filter(isMove), 'f'])
+      expect(ann.errors).toEqual([])
+      await network.close()
+    }
+  },
+)
 
-it('[U10] each action of a stream gets its result if the game is deleted', { timeout: 600_000 }, async () => {
-  for (let at = 0; at < 100; at += isThorough ? 5 : 45) {
-    const { network, laptop, ann, clock, play } = await seat(isThorough && at % 2 ? 3 : 1, 20, `at ${at}`)
-    await ann.act('first')
-    const applied: string[] = []
-    laptop.game.onAction(({ action }) => applied.push(action))
-    const words = movesOf(24)
-    clock.setTimer(() => void laptop.game.delete(), at)
-    const { results } = await play(words, 15)
-    expect(applied, `at ${at}`).toEqual(words.filter((_, i) => results[i] === 'ok'))
-    expect(results, `at ${at}`).not.toContain('outcome-unknown')
-    expect(ann.game.current?.at(-1)).toBe('move 23')
-    await network.close()
-  }
-})
+it.runIf(isThorough)(
+  '[U10] each action of a stream gets its result if the game is deleted',
+  { timeout: 600_000 },
+  async () => {
+    for (let at = 0; at < 100; at += 5) {
+      const { network, laptop, ann, clock, play } = await seat(at % 2 ? 3 : 1, 20, `at ${at}`)
+      await ann.act('first')
+      const applied: string[] = []
+      laptop.game.onAction(({ action }) => applied.push(action))
+      const words = movesOf(24)
+      clock.setTimer(() => void laptop.game.delete(), at)
+      const { results } = await play(words, 15)
+      expect(applied, `at ${at}`).toEqual(words.filter((_, i) => results[i] === 'ok'))
+      expect(results, `at ${at}`).not.toContain('outcome-unknown')
+      expect(ann.game.current?.at(-1)).toBe('move 23')
+      await network.close()
+    }
+  },
+)
 
-it('[U10] a stream goes on if its member shares the game anew', { timeout: 600_000 }, async () => {
+it.runIf(isThorough)('[U10] a stream goes on if its member shares the game anew', { timeout: 600_000 }, async () => {
   const words = ['a', 'b', 'forbidden', 'c', 'no', 'd', 'forbidden', 'e']
-  for (let at = 0; at < 140; at += isThorough ? 3 : 33) {
+  for (let at = 0; at < 140; at += 3) {
     const { network, laptop, ann, clock, play, sharing } = await seat(1, 10)
     clock.setTimer(() => {
       laptop.share.dispose()

@@ -31,7 +31,7 @@ async function seat(at: number, leads: boolean) {
 }
 
 for (const [turn, fault] of ['closes', 'crashes', 'freezes', 'is cut off'].entries())
-  it.each([true, false])(
+  it.runIf(isThorough || fault === 'crashes').each(everyNth([true, false], 2))(
     `[U10] each action counts once if its member ${fault} (as leader: %s)`,
     { timeout: 600_000 },
     async (leads) => {
@@ -64,27 +64,31 @@ for (const [turn, fault] of ['closes', 'crashes', 'freezes', 'is cut off'].entri
 
 const guestFaults = ['reloads', 'crashes', 'opens a second tab', 'reloads with its member']
 
-it.each(guestFaults)('[U10] each action counts once if its guest %s', { timeout: 600_000 }, async (fault) => {
-  for (const at of instantsOf(guestFaults.indexOf(fault))) {
-    const { network, player, laptop, tablet, ann } = await seat(at, at % 2 === 0)
-    let wasTold = false
-    for (const word of ['a', 'no', 'b']) ann.game.dispatch(word).catch(() => (wasTold = true))
-    await network.advance(at)
-    if (fault === 'crashes') ann.page.crash()
-    else if (fault !== 'opens a second tab') ann.page.close()
-    if (fault === 'reloads with its member') laptop.page.close()
-    const { game, act } = await player(ann.ticket, 'ann')
-    await act('c')
-    await network.advance(2_000)
-    expect(wordsOf(tablet.game.confirmed), `at ${at}`).toEqual(['a', 'b', 'c'])
-    expect([game.current, game.pending]).toEqual([tablet.game.confirmed, 0])
-    if (fault !== 'opens a second tab')
-      expect(game.dropped).toMatchObject(wasTold ? [] : [{ action: 'no', reason: 'refused' }])
-    await game.dismiss(game.dropped.map(({ id }) => id))
-    expect((await player(ann.ticket, 'ann')).game.dropped).toEqual([])
-    await network.close()
-  }
-})
+it.each(isThorough ? guestFaults : ['reloads with its member'])(
+  '[U10] each action counts once if its guest %s',
+  { timeout: 600_000 },
+  async (fault) => {
+    for (const at of instantsOf(guestFaults.indexOf(fault))) {
+      const { network, player, laptop, tablet, ann } = await seat(at, at % 2 === 0)
+      let wasTold = false
+      for (const word of ['a', 'no', 'b']) ann.game.dispatch(word).catch(() => (wasTold = true))
+      await network.advance(at)
+      if (fault === 'crashes') ann.page.crash()
+      else if (fault !== 'opens a second tab') ann.page.close()
+      if (fault === 'reloads with its member') laptop.page.close()
+      const { game, act } = await player(ann.ticket, 'ann')
+      await act('c')
+      await network.advance(2_000)
+      expect(wordsOf(tablet.game.confirmed), `at ${at}`).toEqual(['a', 'b', 'c'])
+      expect([game.current, game.pending]).toEqual([tablet.game.confirmed, 0])
+      if (fault !== 'opens a second tab')
+        expect(game.dropped).toMatchObject(wasTold ? [] : [{ action: 'no', reason: 'refused' }])
+      await game.dismiss(game.dropped.map(({ id }) => id))
+      expect((await player(ann.ticket, 'ann')).game.dropped).toEqual([])
+      await network.close()
+    }
+  },
+)
 
 it('[U11] a member that is behind shows a guest nothing until it has caught up', async () => {
   const { network, until, ann, third } = await seat(0, true)

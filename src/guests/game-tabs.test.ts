@@ -91,7 +91,7 @@ const orders = [
   ['first', 'tablet', 'pause'],
 ] as const
 
-it.each(isThorough ? orders : orders.slice(0, 2))(
+it.runIf(isThorough).each(orders)(
   '[U10] no tab calls an action outdated that counts, if the %s tab begins at the %s (%s)',
   async (early, begins, partition) => {
     const { network, dealer, guest, soon, until, laptop, tablet, ann } = await split()
@@ -118,24 +118,27 @@ it.each(isThorough ? orders : orders.slice(0, 2))(
   },
 )
 
-it('[U10] an action is not called outdated if its first member may have gone on alone with it', async () => {
-  const { network, dealer, player, join, soon, until } = await createTable(log)
-  await join('b', apart)
-  await join('tablet', apart)
-  const laptop = await dealer('laptop', {}, apart)
-  const ann = await player(await laptop.invite('ann'), 'ann')
-  await ann.act('a')
-  await network.settle()
-  network.partition(['laptop', 'ann'], ['b', 'tablet'])
-  const result = ann.game.dispatch('b').catch((error) => error)
-  await until(() => laptop.game.current.includes('b'))
-  network.partition(['laptop'], ['b', 'tablet', 'ann'])
-  const tablet = await dealer('tablet', { version: 1 }, apart)
-  const error = await soon(result)
-  await until(() => laptop.game.confirmed.includes('b'))
-  network.heal()
-  laptop.page.close()
-  await dealer('laptop', { version: 1 }, apart)
-  await until(() => tablet.game.confirmed.includes('b'))
-  expect(error).toMatchObject({ code: 'outcome-unknown' })
-})
+it.runIf(isThorough)(
+  '[U10] an action is not called outdated if its first member may have gone on alone with it',
+  async () => {
+    const { network, dealer, player, join, soon, until } = await createTable(log)
+    await join('b', apart)
+    await join('tablet', apart)
+    const laptop = await dealer('laptop', {}, apart)
+    const ann = await player(await laptop.invite('ann'), 'ann')
+    await ann.act('a')
+    await network.settle()
+    network.partition(['laptop', 'ann'], ['b', 'tablet'])
+    const result = ann.game.dispatch('b').catch((error) => error)
+    await until(() => laptop.game.current.includes('b'))
+    network.partition(['laptop'], ['b', 'tablet', 'ann'])
+    const tablet = await dealer('tablet', { version: 1 }, apart)
+    const error = await soon(result)
+    await until(() => laptop.game.confirmed.includes('b'))
+    network.heal()
+    laptop.page.close()
+    await dealer('laptop', { version: 1 }, apart)
+    await until(() => tablet.game.confirmed.includes('b'))
+    expect(error).toMatchObject({ code: 'outcome-unknown' })
+  },
+)

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { inTurns, range } from '../../test/thorough.js'
+import { inTurns, isThorough, range } from '../../test/thorough.js'
 import { createParty } from './test-party.js'
 
 it('[U6] keepGuests keeps the listed users although they are away, and no other', async () => {
@@ -64,7 +64,7 @@ it.for(instants.flatMap((ms) => [[ms, 'ready'] as const, [ms, 'local'] as const]
   },
 )
 
-it('[U6] keepGuests: true keeps a crowd that has just come to two members', async () => {
+it.runIf(isThorough)('[U6] keepGuests: true keeps a crowd that has just come to two members', async () => {
   const { member, knock, soon, network } = await createParty()
   const [ann] = [await member('ann'), await member('bob')]
   const ticket = await soon(ann.guests.invite())
@@ -100,7 +100,7 @@ it('[U6] keepGuests: true at a member that is cut off admits no newcomer, and ke
   expect(eve.table.status).toBe('ready')
 })
 
-it('[U6] keepGuests: true ends although a member has crashed, and keeps its guests', async () => {
+it.runIf(isThorough)('[U6] keepGuests: true ends although a member has crashed, and keeps its guests', async () => {
   const { member, join, guest, soon, network } = await createParty()
   await join('cy')
   const ann = await member('ann')

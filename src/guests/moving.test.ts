@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { visit } from './index.js'
 import type { ServingPlatform } from './platform.js'
 import { createParty } from './test-party.js'
@@ -32,7 +33,7 @@ describe('a guest whose member', () => {
     ['crashes', ({ page }) => page.crash(), 700],
     ['falls silent', ({ page }) => page.freeze(60_000), 5_500],
   ]
-  it.for(ends)('[U5] %s keeps its view, and moves to another', async ([, end, within]) => {
+  it.for(everyNth(ends, 3))('[U5] %s keeps its view, and moves to another', async ([, end, within]) => {
     const { own, other, third, table, title, until, soon, errors } = await three()
     const statuses: string[] = []
     table.observeStatus().subscribe(({ status }) => statuses.push(status))
@@ -54,7 +55,7 @@ describe('a guest whose member', () => {
     await soon(room.store.set('title', 'first'))
     let present = await member('m0', { role: 'learner' })
     const ticket = await soon(present.guests.invite())
-    for (let at = 0; at <= 200; at += 10) {
+    for (let at = 0; at <= 200; at += isThorough ? 10 : 70) {
       const guest = knock(ticket)
       const title = guest.visiting.then((table) => table.observe('title'))
       await network.advance(at)
@@ -140,7 +141,7 @@ describe('a guest that comes', () => {
     expect(ann.guests.online.current).toEqual([])
   })
 
-  it('[U5] in a crowd spreads over the members, and prefers visible ones', async () => {
+  it.runIf(isThorough)('[U5] in a crowd spreads over the members, and prefers visible ones', async () => {
     const { own, other, third, ticket, knock, soon, network } = await three()
     vi.spyOn(platformOf(third), 'isHidden').mockReturnValue(true)
 

@@ -39,8 +39,8 @@ describe('[U5] at a Nostr relay', { timeout: 120_000 }, () => {
     expect(relay.counts.events).toBe(count + 2 * 4)
   })
 
-  const gaps = isThorough ? [0, 300, 1_000, 2_000, 3_000, 5_000, 8_000, 12_000, 20_000] : [0, 3_000]
-  it.each(gaps.flatMap((gap) => [['noteguard', gap, 4] as const, ['khatru', gap, 20] as const]))(
+  const gaps = [0, 300, 1_000, 2_000, 3_000, 5_000, 8_000, 12_000, 20_000]
+  it.runIf(isThorough).each(gaps.flatMap((gap) => [['noteguard', gap, 4] as const, ['khatru', gap, 20] as const]))(
     'with %s four guests that come %i ms apart are in within %i minutes',
     async (name, gap, minutes) => {
       const { table, crowd, pass } = atRelay(policies[name]())
@@ -62,7 +62,7 @@ describe('[U5] at a Nostr relay', { timeout: 120_000 }, () => {
     expect(guests.filter(({ table }) => table)).toHaveLength(30)
   })
 
-  it('with noteguard eight guests that come at once cause no ban, and all get in', async () => {
+  it.runIf(isThorough)('with noteguard eight guests that come at once cause no ban, and all get in', async () => {
     const { table, crowd, pass } = atRelay(noteguard())
     const { links } = await table()
     await crowd(8, 0)
@@ -85,22 +85,25 @@ describe('[U5] at a Nostr relay', { timeout: 120_000 }, () => {
     expect(eve.table?.status).toBe('ready')
   })
 
-  it.each(['full', 'no-quorum'] as const)('a guest that is told %s asks seldom, and gets in later', async (reason) => {
-    const { member, guest, relay, pass } = atRelay()
-    const ann = member()
-    ann.refusal = reason
-    await pass(1_000)
-    const eve = guest()
-    await pass(5 * minute)
-    expect(relay.counts.events).toBeLessThan(20)
-    expect(eve.waits.map((why) => why.reason)).toEqual([reason])
+  it.runIf(isThorough).each(['full', 'no-quorum'] as const)(
+    'a guest that is told %s asks seldom, and gets in later',
+    async (reason) => {
+      const { member, guest, relay, pass } = atRelay()
+      const ann = member()
+      ann.refusal = reason
+      await pass(1_000)
+      const eve = guest()
+      await pass(5 * minute)
+      expect(relay.counts.events).toBeLessThan(20)
+      expect(eve.waits.map((why) => why.reason)).toEqual([reason])
 
-    ann.refusal = null
-    await pass(2 * minute)
-    expect(eve.table?.status).toBe('ready')
-  })
+      ann.refusal = null
+      await pass(2 * minute)
+      expect(eve.table?.status).toBe('ready')
+    },
+  )
 
-  it('a guest whose data channel never opens tries seldom, and is told of TURN', async () => {
+  it.runIf(isThorough)('a guest whose data channel never opens tries seldom, and is told of TURN', async () => {
     const { member, guest, relay, pass } = atRelay()
     member()
     await pass(1_000)
@@ -123,7 +126,7 @@ describe('[U5] at a Nostr relay', { timeout: 120_000 }, () => {
     expect(eve.table?.status).toBe('ready')
   })
 
-  it('with noteguard three guests are back soon after their table has reloaded', async () => {
+  it.runIf(isThorough)('with noteguard three guests are back soon after their table has reloaded', async () => {
     const { table, crowd, pass } = atRelay(noteguard())
     const before = await table()
     await crowd(3, minute)
@@ -174,7 +177,7 @@ describe('[U5] over a transport', { timeout: 120_000 }, () => {
     },
   )
 
-  it('that loses a fifth, 20 guests that come at once get in', async () => {
+  it.runIf(isThorough)('that loses a fifth, 20 guests that come at once get in', async () => {
     const bus = new Bus({ loss: 0.2, random: () => hall.random() })
     const hall: ReturnType<typeof createHall> = createHall(() => bus)
     const { links } = hall.member()

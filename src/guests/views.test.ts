@@ -111,7 +111,7 @@ describe('a view', () => {
     expect(seen.length).toBeLessThan(60)
   })
 
-  it('[U7] skips what a slow guest has missed, and delays no other guest', async () => {
+  it.runIf(isThorough)('[U7] skips what a slow guest has missed, and delays no other guest', async () => {
     const noise = (seed: number) => new Uint8Array(500_000).fill(seed)
     const { guest, ticket, source, network, until } = await sharing(noise(0))
     const [slow, quick] = [await guest(ticket), await guest(ticket)]

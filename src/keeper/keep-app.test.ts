@@ -3,7 +3,7 @@ import { join as joinPath } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
 import WebSocket from 'ws'
 import * as Y from 'yjs'
-import { isThorough } from '../../test/thorough.js'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { guestAddress } from '../guests/index.js'
 import { ServerPlace } from '../guests/places/server.js'
 import { forget } from '../node/index.js'
@@ -73,7 +73,7 @@ describe('[W1] a keeper runs the code of the app', slow, () => {
     expect(office.lines).toEqual([])
   })
 
-  it('deals a game to a guest while no page is there', async () => {
+  it.runIf(isThorough)('deals a game to a guest while no page is there', async () => {
     const office = await startOffice({
       serve(served) {
         const game = replicate(served.room, 'count', { initial: 0, reduce: (sum: number, step: number) => sum + step })
@@ -127,7 +127,7 @@ describe('[W1] a keeper runs the code of the app', slow, () => {
     expect(heard).not.toContain('admitted')
   })
 
-  it('names the cause when withRoom cannot have a room', async () => {
+  it.runIf(isThorough)('names the cause when withRoom cannot have a room', async () => {
     const office = await startOffice({ serve: undefined as never, limits: { openRooms: 1 } })
     const { server } = office
     const { address } = await office.found()
@@ -175,26 +175,29 @@ describe('[W1] a keeper runs the code of the app', slow, () => {
 })
 
 describe('[W2] a guest opens its room', slow, () => {
-  it.each([false, true])('at night after a restart, and keeps it open until it leaves (WebRTC: %s)', async (webrtc) => {
-    const serve = vi.fn(shareBoard)
-    const office = await startOffice({ serve })
-    const { ticket } = await office.found()
-    await office.restart()
-    serve.mockClear()
-    const { guest, shows } = await office.look(ticket, { webrtc })
-    await shows('board')
-    // A guest with a direct link leaves the server.
-    if (webrtc) await until(() => expect(office.server.metrics().peers).toBe(2))
-    await pass(100)
-    await until(() => expect(guest.observe('title').current).toBe('board'))
-    expect(serve.mock.calls.map(([{ signal }]) => signal.aborted)).toEqual([false])
-    guest.leave()
-    await office.allClosed()
-    expect(serve.mock.calls.map(([{ signal }]) => signal.aborted)).toEqual([true])
-    expect(office.lines).toEqual([])
-  })
+  it.each(everyNth([false, true], 2, 1))(
+    'at night after a restart, and keeps it open until it leaves (WebRTC: %s)',
+    async (webrtc) => {
+      const serve = vi.fn(shareBoard)
+      const office = await startOffice({ serve })
+      const { ticket } = await office.found()
+      await office.restart()
+      serve.mockClear()
+      const { guest, shows } = await office.look(ticket, { webrtc })
+      await shows('board')
+      // A guest with a direct link leaves the server.
+      if (webrtc) await until(() => expect(office.server.metrics().peers).toBe(2))
+      await pass(100)
+      await until(() => expect(guest.observe('title').current).toBe('board'))
+      expect(serve.mock.calls.map(([{ signal }]) => signal.aborted)).toEqual([false])
+      guest.leave()
+      await office.allClosed()
+      expect(serve.mock.calls.map(([{ signal }]) => signal.aborted)).toEqual([true])
+      expect(office.lines).toEqual([])
+    },
+  )
 
-  it('leaves no timer and no socket when the room has closed', async () => {
+  it.runIf(isThorough)('leaves no timer and no socket when the room has closed', async () => {
     const hurry = useQuickTime()
     const office = await startOffice()
     const { guest, provider, shows } = await office.look((await office.found()).ticket)
@@ -210,7 +213,7 @@ describe('[W2] a guest opens its room', slow, () => {
     const office = await startOffice()
     const { address, ticket } = await office.found()
     let text = 'board'
-    for (let ms = 10; ms <= 40; ms += 2) {
+    for (let ms = 10; ms <= 40; ms += isThorough ? 2 : 10) {
       await pass(ms)
       await office.server.withRoom(address, (served) => append(served, '.'))
       text += '.'
@@ -245,22 +248,25 @@ describe('[W2] a guest opens its room', slow, () => {
     await office.allClosed()
   })
 
-  it('closes the room on a guest that shows no ticket, and opens it when that guest dials again', async () => {
-    const hurry = useQuickTime()
-    const serve = vi.fn(shareBoard)
-    const office = await startOffice({ serve })
-    const address = await guestAddress((await office.found()).ticket)
-    await office.allClosed()
-    serve.mockClear()
-    const platform = createPlatform({ createSocket: (url) => new WebSocket(url) }) as never
-    const events = { changed: () => {}, signal: () => {}, frame: () => {} }
-    const place = new ServerPlace(
-      office.server.url,
-      { platform, address, id: 'silent', side: 'guest', events },
-      { token: undefined, serverRelay: true },
-    )
-    await hurry(until(() => expect(serve).toHaveBeenCalledTimes(2))).finally(() => place.close())
-  })
+  it.runIf(isThorough)(
+    'closes the room on a guest that shows no ticket, and opens it when that guest dials again',
+    async () => {
+      const hurry = useQuickTime()
+      const serve = vi.fn(shareBoard)
+      const office = await startOffice({ serve })
+      const address = await guestAddress((await office.found()).ticket)
+      await office.allClosed()
+      serve.mockClear()
+      const platform = createPlatform({ createSocket: (url) => new WebSocket(url) }) as never
+      const events = { changed: () => {}, signal: () => {}, frame: () => {} }
+      const place = new ServerPlace(
+        office.server.url,
+        { platform, address, id: 'silent', side: 'guest', events },
+        { token: undefined, serverRelay: true },
+      )
+      await hurry(until(() => expect(serve).toHaveBeenCalledTimes(2))).finally(() => place.close())
+    },
+  )
 
   it("learns the guests' address of a room from an earlier release, and deletes it with the room", async () => {
     const office = await startOffice()
@@ -286,11 +292,16 @@ describe("[W3] one room's trouble stays in that room", slow, () => {
     throw new Error('no database')
   }
 
-  it.each([
-    ['throws', fail, 'has failed: Error: no database'],
-    ['rejects', () => Promise.reject(Object.create(null)), 'has failed'],
-    ['never settles', () => never, 'has not ended within 10 s'],
-  ])('if serve %s', async (_, broken, line) => {
+  it.each(
+    everyNth(
+      [
+        ['throws', fail, 'has failed: Error: no database'],
+        ['rejects', () => Promise.reject(Object.create(null)), 'has failed'],
+        ['never settles', () => never, 'has not ended within 10 s'],
+      ] as const,
+      3,
+    ),
+  )('if serve %s', async (_, broken, line) => {
     const hurry = useQuickTime()
     const office = await startOffice()
     const [bad, good] = [await office.found('bad'), await office.found('good')]
@@ -313,7 +324,7 @@ describe("[W3] one room's trouble stays in that room", slow, () => {
     expect([...errors, ...office.lines]).toEqual([])
   })
 
-  it('logs a view and an observer that throw, and stores the edit', async () => {
+  it.runIf(isThorough)('logs a view and an observer that throw, and stores the edit', async () => {
     const office = await startOffice({
       async serve(served) {
         served.guests.share('broken', served.room.variable('title'), { view: fail })
@@ -331,7 +342,7 @@ describe("[W3] one room's trouble stays in that room", slow, () => {
     expect(office.lines.filter((line) => line.includes('no database'))).toHaveLength(2)
   })
 
-  it.each(['page', 'guest', 'app'] as const)(
+  it.each(everyNth(['page', 'guest', 'app'] as const, 3, 1))(
     'serves the last stored state of a board that the %s has overfilled',
     async (author) => {
       const hurry = useQuickTime()
@@ -422,16 +433,19 @@ describe('[W4] after all editors have vanished and the server has crashed', slow
     return { office, address, ticket, ended }
   }
 
-  it.each([{}, { trustStoredTickets: false }])('a guest waits, and hears why, with the options %j', async (keep) => {
-    const { office, ticket } = await crash(keep, 'revoke')
-    const reasons: unknown[] = []
-    office.look(ticket, { onWaiting: (why) => reasons.push(why?.reason) }).then(
-      () => reasons.push('admitted'),
-      () => {},
-    )
-    await until(() => expect(['no-quorum', 'admitted']).toContain(reasons.at(-1)))
-    expect(reasons).not.toContain('admitted')
-  })
+  it.each(everyNth([{}, { trustStoredTickets: false }], 2))(
+    'a guest waits, and hears why, with the options %j',
+    async (keep) => {
+      const { office, ticket } = await crash(keep, 'revoke')
+      const reasons: unknown[] = []
+      office.look(ticket, { onWaiting: (why) => reasons.push(why?.reason) }).then(
+        () => reasons.push('admitted'),
+        () => {},
+      )
+      await until(() => expect(['no-quorum', 'admitted']).toContain(reasons.at(-1)))
+      expect(reasons).not.toContain('admitted')
+    },
+  )
 
   it.each(['invite', 'revoke'] as const)(
     'trustStoredTickets admits only valid tickets, and gives no lock (last call: %s)',

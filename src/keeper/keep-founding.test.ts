@@ -29,7 +29,7 @@ describe('[W7] withRoom with create: true', { timeout: 60_000 }, () => {
     expect(await room.counter('calls').add(1)).toBe(4)
   })
 
-  it('fills a room past 4,096 keys', async () => {
+  it.runIf(isThorough)('fills a room past 4,096 keys', async () => {
     const fill = async ({ room: { store } }: ServedRoom): Promise<number> => {
       const sets = Array.from({ length: 4_097 }, (_, i) => ({ set: `k${i}`, value: i }))
       while (sets.length > 0) await store.transact({ then: sets.splice(0, 128) })

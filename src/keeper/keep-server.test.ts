@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { everyNth } from '../../test/thorough.js'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { createSecret, forget, join, type NodeJoinOptions, type Room, roomAddress } from '../node/index.js'
 import { type Hurry, useQuickTime } from '../node/test-time.js'
 import {
@@ -208,7 +208,7 @@ describe('[M7] a server that keeps rooms', () => {
       expect([await claim(ben), onError.mock.calls]).toEqual([false, []])
     })
 
-    it('if its disk begins to hang as the last page has left', async () => {
+    it.runIf(isThorough)('if its disk begins to hang as the last page has left', async () => {
       const { visit } = await serve({ limits: { lingerMs: 1 } }, forgetful)
       const ann = await visit('minutes')
       expect(await claim(ann)).toBe(true)
@@ -218,7 +218,7 @@ describe('[M7] a server that keeps rooms', () => {
       expect(await claim(ben)).toBe(false)
     })
 
-    it('while its last closing hangs', async () => {
+    it.runIf(isThorough)('while its last closing hangs', async () => {
       const { visit, write, read } = await serve({ limits: { lingerMs: 1 } }, forgetful)
       let mend = () => {}
       const closed = nextClosing(
@@ -265,7 +265,7 @@ describe('[M7] a server that keeps rooms', () => {
         10_000,
       )
 
-    it.each(['rooms', 'bytes', 'openRooms'])('at its limit %s, and so each later page', async (limit) => {
+    it.each(everyNth(['rooms', 'bytes', 'openRooms'], 3))('at its limit %s, and so each later page', async (limit) => {
       const { visit } = await serve({ limits: { [limit]: 1 } })
       const ofKept = limit === 'bytes' ? [] : errorsOf(await visit('first'))
       await told(errorsOf(await visit('second')), `${limit}=1`)
@@ -289,7 +289,7 @@ describe('[M7] a server that keeps rooms', () => {
       await told(errors, 'its disk is full')
     })
 
-    it('if no link to the keeper comes up', async () => {
+    it.runIf(isThorough)('if no link to the keeper comes up', async () => {
       const hurry = useQuickTime()
       const { visit } = await serve({}, { relay: false })
       const errors = errorsOf(await hurry(visit('minutes')))
@@ -358,17 +358,20 @@ describe('[M7] a server that keeps rooms', () => {
     }
   })
 
-  it('at its limit of open rooms closes an unused one, or else refuses the page of a stored room', async () => {
-    const first = await serve({ limits: { lingerMs: 1 } })
-    await Promise.all([first.write('first'), first.write('second')])
-    await first.allClosed()
-    await first.server.close()
-    const { visit, read } = await serve({ limits: { openRooms: 1 } })
-    const room = await visit('second')
-    await expect(visit('first')).rejects.toMatchObject({ message: expect.stringContaining('openRooms=1') })
-    await room.leave()
-    expect(await vi.waitFor(() => read('first'), patiently)).toBe('of first')
-  })
+  it.runIf(isThorough)(
+    'at its limit of open rooms closes an unused one, or else refuses the page of a stored room',
+    async () => {
+      const first = await serve({ limits: { lingerMs: 1 } })
+      await Promise.all([first.write('first'), first.write('second')])
+      await first.allClosed()
+      await first.server.close()
+      const { visit, read } = await serve({ limits: { openRooms: 1 } })
+      const room = await visit('second')
+      await expect(visit('first')).rejects.toMatchObject({ message: expect.stringContaining('openRooms=1') })
+      await room.leave()
+      expect(await vi.waitFor(() => read('first'), patiently)).toBe('of first')
+    },
+  )
 
   it('refuses Redis', async () => {
     await expect(serve({}, { redis: { url: 'redis://127.0.0.1:1' } })).rejects.toThrow('run comity keep')

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import type * as Y from 'yjs'
+import { everyNth } from '../../test/thorough.js'
 import { peerOf } from '../client/entry-peer.js'
 import { awarenessPrefix } from '../yjs/awareness-sync.js'
 import { startOffice, until } from './test-serving.js'
@@ -22,7 +23,7 @@ it('[W1] a stop fetches the keys that wait in a page', { timeout: 120_000 }, asy
   ann.provider.disconnect()
 })
 
-it.each(['all', 'keepers'] as const)(
+it.each(everyNth(['all', 'keepers'] as const, 2, 1))(
   '[W1] with voters: %s a guest sees cursors and keys, and a stop writes the keys that wait',
   { timeout: 120_000 },
   async (voters) => {

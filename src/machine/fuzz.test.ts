@@ -5,6 +5,7 @@
  */
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import type { Entry } from '../raft/entry.js'
 import type { Command, Instruction } from './command.js'
 import { decodeInstruction, encodeInstruction } from './instruction.js'
@@ -298,7 +299,7 @@ it('[S10] instructions in random order: nothing throws, time never goes back, an
   )
 })
 
-it('the random logs do more than get refused', async () => {
+it.runIf(isThorough)('the random logs do more than get refused', async () => {
   const told = new Set<string>()
   const swaps = new Set<boolean>()
   for (const [first, rest] of await fc.sample(fc.tuple(begin, log), { numRuns: 1_000, seed: 1 })) {

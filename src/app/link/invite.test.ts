@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { everyNth } from '../../../test/thorough.js'
 import { inviteLink, openRoom, roomsOf } from '../index.js'
 import { planVisits } from '../test-window.js'
 
@@ -49,19 +50,23 @@ it.each([
   ['its end', ['.', ')', '?utm_source=mail', ' be there', 'Regards'].map((end) => `-${pass.toUpperCase()}${end}`)],
 ])('a link opens with its pass after a mail program has changed %s', async (_, ends) => {
   const follow = await planLinks()
-  for (const end of ends) expect(await follow(end)).toEqual({ end, outcomes: Array(3).fill(`-${pass}`) })
+  for (const end of everyNth(ends, 10, 1))
+    expect(await follow(end)).toEqual({ end, outcomes: Array(3).fill(`-${pass}`) })
 })
 
 it('a link whose pass is cut is incomplete, and stays in the address', async () => {
   const follow = await planLinks()
   const [short, long] = [pass.slice(0, 5), pass.slice(0, 31)]
-  for (const end of ['-', `-${short}`, `–${short}…`, short, `-${long}`, `%2D${long}.`, ` ${long}`, `-${long} and more`])
+  for (const end of everyNth(
+    ['-', `-${short}`, `–${short}…`, short, `-${long}`, `%2D${long}.`, ` ${long}`, `-${long} and more`],
+    4,
+  ))
     expect(await follow(end)).toEqual({ end, outcomes: Array(3).fill(incomplete) })
 })
 
 it("takes no words behind a first link for a pass, and no id of the app's", async () => {
   const follow = await planLinks()
-  for (const end of ['', ' - be there', '—Ann', '-my-board', ' 2027-01-05', `/${pass}`, `&id=${pass}`])
+  for (const end of everyNth(['', ' - be there', '—Ann', '-my-board', ' 2027-01-05', `/${pass}`, `&id=${pass}`], 4, 1))
     expect(await follow(end)).toEqual({ end, outcomes: ['', '', ''] })
 })
 

@@ -1,4 +1,5 @@
 import { expect, it, vi } from 'vitest'
+import { isThorough } from '../../../test/thorough.js'
 import { createSecret, type Room } from '../../index.js'
 import { hasUnsentWork, mailbox, observeSaving } from '../../mailbox/index.js'
 import { nameRoom, openRoom } from '../index.js'
@@ -67,7 +68,7 @@ it('opens no room while offline, then three at a time, and none that was removed
   expect([open.most, joined.length, (await listRooms('trip')).length]).toEqual([3, 4, 5])
 })
 
-it('lets no rooms that the server refuses keep the others from their turn', async () => {
+it.runIf(isThorough)('lets no rooms that the server refuses keep the others from their turn', async () => {
   const { press, warnings, until, doubles, joined, setOnline } = await afterOfflineWork(4)
   await press('Menu')
   setOnline(true)

@@ -1,5 +1,6 @@
 /** What the next person at a shared computer finds after "Remove". */
 import { expect, it, vi } from 'vitest'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { RoomAuthError } from '../../index.js'
 import { forgetRoom, openRoom, roomsOf } from '../index.js'
 import { listRooms } from '../link/known-rooms.js'
@@ -33,7 +34,7 @@ it('Back does not open a removed room, and the question advises closing the tab'
   expect([tab.location.hash, tab.location.reload.mock.calls]).toEqual([kept, []])
 })
 
-it('nor does Back from another page, but its link does', async () => {
+it.runIf(isThorough)('nor does Back from another page, but its link does', async () => {
   const { tab, removed, kept, open, sessionStorage } = await afterRemoval()
   await tab.close()
   loadBy('back_forward')
@@ -65,7 +66,7 @@ it('nor does a router that has read the address first', async () => {
   expect(location.href).toBe('https://app.test/board')
 })
 
-it('a link that is pasted into the menu opens a removed room', async () => {
+it.runIf(isThorough)('a link that is pasted into the menu opens a removed room', async () => {
   const { tab, removed } = await afterRemoval()
   tab.type('Paste a link', removed)
   await tab.press('Open')
@@ -112,24 +113,27 @@ it('that room stays once she has worked in it', async () => {
   expect(await listRooms('trip')).toMatchObject([{ secret: home.slice(-40) }])
 })
 
-it.each(['online', 'offline'])('her name leaves the unused room of the front page too, %s', async (line) => {
-  const { visit, openAs, beAsked, link, done, storageOf, network } = await planVisits()
-  await visit('ben', ({ set }) => set('milk', 1))
-  const front = await openAs('Ann', 'library')
-  await front.shows('Saved')
-  await front.close()
-  const tab = await openAs('Ann', 'library', link)
-  await tab.shows('Saved')
-  if (line === 'offline') network.goOffline('library')
-  await done(forgetRoom(tab.room, { acceptDataLoss: true }))
-  await tab.close()
-  network.goOnline('library')
-  expect(JSON.stringify({ ...storageOf('library') })).not.toContain('Ann')
-  const next = await beAsked('library')
-  next.opening.catch(() => {})
-  // She may have sent that room's link to others, so the room stays.
-  expect([next.location.href, next.bar()?.textContent]).toEqual([
-    front.location.href,
-    expect.not.stringContaining('Ann'),
-  ])
-})
+it.each(everyNth(['online', 'offline'], 2, 1))(
+  'her name leaves the unused room of the front page too, %s',
+  async (line) => {
+    const { visit, openAs, beAsked, link, done, storageOf, network } = await planVisits()
+    await visit('ben', ({ set }) => set('milk', 1))
+    const front = await openAs('Ann', 'library')
+    await front.shows('Saved')
+    await front.close()
+    const tab = await openAs('Ann', 'library', link)
+    await tab.shows('Saved')
+    if (line === 'offline') network.goOffline('library')
+    await done(forgetRoom(tab.room, { acceptDataLoss: true }))
+    await tab.close()
+    network.goOnline('library')
+    expect(JSON.stringify({ ...storageOf('library') })).not.toContain('Ann')
+    const next = await beAsked('library')
+    next.opening.catch(() => {})
+    // She may have sent that room's link to others, so the room stays.
+    expect([next.location.href, next.bar()?.textContent]).toEqual([
+      front.location.href,
+      expect.not.stringContaining('Ann'),
+    ])
+  },
+)

@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import { Doc } from 'yjs'
+import { isThorough } from '../../../test/thorough.js'
 import { peerOf } from '../../client/entry-peer.js'
 import type { Room } from '../../client/room.js'
 import { serveGuests } from '../../guests/index.js'
@@ -85,7 +86,7 @@ it('has the text of a Yjs document, and sends no edit of it', async () => {
   expect([`${shown.getText()}`, `${real.getText()}`]).toEqual(['Do not Pack the tent', 'the tent'])
 })
 
-it('lets workers and leaders rest, and says so once for each', async () => {
+it.runIf(isThorough)('lets workers and leaders rest, and says so once for each', async () => {
   const { look, done, network, warnings } = await planLooks()
   const { copy } = await look(({ room }) => done(room.queue('mails/').push('Hello')))
   const [ran, end] = [vi.fn(), new AbortController()]
@@ -129,7 +130,7 @@ it('leaves the tasks of a queue that only the app in that tab has opened', async
   expect(await done(ann.room.store.entries('mails/'))).toEqual([])
 })
 
-it.each(['refuses a tab', 'is a WebView', 'shows an installed app'])(
+it.runIf(isThorough).each(['refuses a tab', 'is a WebView', 'shows an installed app'])(
   'uses the present tab if the browser %s',
   async (how) => {
     const { makeMistake, pressLook, open, dayOf } = await planLooks()
@@ -152,7 +153,7 @@ it.each(['refuses a tab', 'is a WebView', 'shows an installed app'])(
   },
 )
 
-it('forgets the look of a person who has refused the reload', async () => {
+it.runIf(isThorough)('forgets the look of a person who has refused the reload', async () => {
   const { makeMistake, pressLook, open, dayOf } = await planLooks()
   const ann = await makeMistake()
   await pressLook(ann, { opensTabs: false })
@@ -162,7 +163,7 @@ it('forgets the look of a person who has refused the reload', async () => {
   expect(await dayOf(next.room)).toBe('Friday')
 })
 
-it('gives the app no room while the version cannot be read, and says why', async () => {
+it.runIf(isThorough)('gives the app no room while the version cannot be read, and says why', async () => {
   const { loadLook, network, until, done, dayOf } = await planLooks()
   const { tab } = await loadLook()
   network.goOffline('ann')
@@ -176,7 +177,7 @@ it('gives the app no room while the version cannot be read, and says why', async
   expect(await dayOf(await done(opening))).toBe('Monday')
 })
 
-it.each(['a deleted version', 'a mark that is no JSON'])('offers "Close" for %s', async (fault) => {
+it.runIf(isThorough).each(['a deleted version', 'a mark that is no JSON'])('offers "Close" for %s', async (fault) => {
   const { loadLook, until, done } = await planLooks()
   const { ann, tab } = await loadLook()
   const marks = () => Object.keys(tab.sessionStorage).filter((key) => key.startsWith('comity:look/'))
@@ -191,7 +192,7 @@ it.each(['a deleted version', 'a mark that is no JSON'])('offers "Close" for %s'
   await expect(done(opening)).rejects.toBe(end.signal.reason)
 })
 
-it('ends the look on a page that has no mailbox, so that "Reload" leads back', async () => {
+it.runIf(isThorough)('ends the look on a page that has no mailbox, so that "Reload" leads back', async () => {
   const { loadLook, done } = await planLooks()
   const { tab } = await loadLook()
   await expect(done(openRoom('trip', { server: false }))).rejects.toMatchObject({ reason: 'no-mailbox' })
@@ -199,7 +200,7 @@ it('ends the look on a page that has no mailbox, so that "Reload" leads back', a
   expect(Object.keys(tab.sessionStorage).filter((key) => key.startsWith('comity:look/'))).toEqual([])
 })
 
-it('looks at only that room of `roomsOf`, also when the app comes back to it', async () => {
+it.runIf(isThorough)('looks at only that room of `roomsOf`, also when the app comes back to it', async () => {
   const { loadLook, done, dayOf } = await planLooks()
   const { ann, tab } = await loadLook()
   const rooms = roomsOf('trip', { versions: true, link: (invite) => `/board#${invite}` })

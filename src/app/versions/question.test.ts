@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { isThorough } from '../../../test/thorough.js'
 import type { Room } from '../../client/room.js'
 import { planVisits } from '../test-window.js'
 import { options, planVersions } from './test-versions.js'
@@ -44,24 +45,27 @@ it('asks again if a colleague has begun to edit while the question stood', async
   expect(await dayOf(room)).toBe('Monday')
 })
 
-it('asks before an "Undo" only if that would end an edit, and keeps "Undo" after "Cancel"', async () => {
-  const { ann, enterBen, done, chooseAtGood, choose, asks, dayOf, until } = await planQuestions()
-  const { room } = await enterBen()
-  await chooseAtGood(ann, 'Restore')
-  await choose(ann, 'Restore for everyone')
-  await until(() => ann.texts('button').includes('Undo'))
-  const lock = await done(room.locks.acquire('day'))
-  await ann.press('Undo')
-  await asks(english.undoQuestion, english.undoKeeps, editing)
-  await ann.press('Cancel')
-  expect(await dayOf(room)).toBe('Monday')
-  await done(lock.release())
-  await ann.press('Undo')
-  await asks('The restore is undone.')
-  expect(await dayOf(room)).toBe('Friday')
-})
+it.runIf(isThorough)(
+  'asks before an "Undo" only if that would end an edit, and keeps "Undo" after "Cancel"',
+  async () => {
+    const { ann, enterBen, done, chooseAtGood, choose, asks, dayOf, until } = await planQuestions()
+    const { room } = await enterBen()
+    await chooseAtGood(ann, 'Restore')
+    await choose(ann, 'Restore for everyone')
+    await until(() => ann.texts('button').includes('Undo'))
+    const lock = await done(room.locks.acquire('day'))
+    await ann.press('Undo')
+    await asks(english.undoQuestion, english.undoKeeps, editing)
+    await ann.press('Cancel')
+    expect(await dayOf(room)).toBe('Monday')
+    await done(lock.release())
+    await ann.press('Undo')
+    await asks('The restore is undone.')
+    expect(await dayOf(room)).toBe('Friday')
+  },
+)
 
-it('says why it cannot ask', async () => {
+it.runIf(isThorough)('says why it cannot ask', async () => {
   const { ann, chooseAtGood, asks, network } = await planQuestions()
   await chooseAtGood(ann, 'Restore')
   await asks(question)

@@ -1,6 +1,7 @@
 /** A restore and its "Undo", as the other pages of the room see them. */
 import { expect, it } from 'vitest'
 import { Doc } from 'yjs'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { ComityProvider } from '../../yjs/index.js'
 import { planVisits, type TestWindow } from '../test-window.js'
 import { options, planVersions } from './test-versions.js'
@@ -39,7 +40,7 @@ async function planUndos() {
   return { ...plan, ann, says, restore, restoreFromLook, day, enterBen }
 }
 
-it.each(['text', 'key'])("asks before it erases a colleague's %s, and his bar tells him", async (kind) => {
+it.each(everyNth(['text', 'key'], 2))("asks before it erases a colleague's %s, and his bar tells him", async (kind) => {
   const { ann, enterBen, restore, says, choose, until, done, day } = await planUndos()
   const ben = await enterBen()
   const text = new ComityProvider(ben.room, 'note', new Doc()).doc.getText()
@@ -69,30 +70,36 @@ it.each(['text', 'key'])("asks before it erases a colleague's %s, and his bar te
   await says(ann, '.notices', newsOf('Ben has'))
 })
 
-it("her panel no longer says that the room is back once a colleague's Undo has ended that", async () => {
-  const { ann, enterBen, restore, says, choose } = await planUndos()
-  const ben = await enterBen()
-  await restore()
-  await choose(ben, 'Undo')
-  await choose(ben, 'Undo for everyone')
-  await says(ann, '.notices', newsOf('Ben has', 'undone the last restore'))
-  expect(ann.texts('.panel').join()).not.toContain('The room is back')
-})
+it.runIf(isThorough)(
+  "her panel no longer says that the room is back once a colleague's Undo has ended that",
+  async () => {
+    const { ann, enterBen, restore, says, choose } = await planUndos()
+    const ben = await enterBen()
+    await restore()
+    await choose(ben, 'Undo')
+    await choose(ben, 'Undo for everyone')
+    await says(ann, '.notices', newsOf('Ben has', 'undone the last restore'))
+    expect(ann.texts('.panel').join()).not.toContain('The room is back')
+  },
+)
 
-it('tells a colleague who was offline when he is back, until he restores another version', async () => {
-  const { enterBen, restore, says, network, chooseAtGood, choose } = await planUndos()
-  const ben = await enterBen()
-  network.goOffline('ben')
-  await network.advance(20_000)
-  await restore()
-  network.goOnline('ben')
-  await says(ben, '.notices', newsOf('Ann has'))
-  await chooseAtGood(ben, 'Restore')
-  await choose(ben, 'Restore for everyone')
-  expect(ben.texts('.notices .notice')).toEqual([])
-})
+it.runIf(isThorough)(
+  'tells a colleague who was offline when he is back, until he restores another version',
+  async () => {
+    const { enterBen, restore, says, network, chooseAtGood, choose } = await planUndos()
+    const ben = await enterBen()
+    network.goOffline('ben')
+    await network.advance(20_000)
+    await restore()
+    network.goOnline('ben')
+    await says(ben, '.notices', newsOf('Ann has'))
+    await chooseAtGood(ben, 'Restore')
+    await choose(ben, 'Restore for everyone')
+    expect(ben.texts('.notices .notice')).toEqual([])
+  },
+)
 
-it('is in her own tab after a restore from a tab that looks', async () => {
+it.runIf(isThorough)('is in her own tab after a restore from a tab that looks', async () => {
   const { ann, pressLook, restoreFromLook, says, choose, day } = await planUndos()
   const tab = await restoreFromLook((await pressLook(ann)) as Storage)
   await tab.close()
@@ -108,7 +115,7 @@ it('is in her own tab after a restore from a tab that looks', async () => {
   expect(ann.texts('.notices .notice')).toEqual([])
 })
 
-it('is there after "Close" if she has looked in her only tab', async () => {
+it.runIf(isThorough)('is there after "Close" if she has looked in her only tab', async () => {
   const { ann, pressLook, restoreFromLook, says, open } = await planUndos()
   await pressLook(ann, { opensTabs: false })
   await ann.close()

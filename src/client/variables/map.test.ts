@@ -1,5 +1,6 @@
 import { cpuUsage } from 'node:process'
 import { beforeEach, describe, expect, it } from 'vitest'
+import { isThorough } from '../../../test/thorough.js'
 import type { VariablesEvent, VariablesNotice } from '../../contract/variables.js'
 import { VariablesFeed } from '../../host/variables/feed.js'
 import type { Batch } from '../../replica/batch.js'
@@ -172,7 +173,7 @@ it('the worker sends only what has changed, however long the list is', async () 
   expect(items.current.get('7')).toBe('seven')
 })
 
-it('the cost of a set does not grow with the number of sets in its task', async () => {
+it.runIf(isThorough)('the cost of a set does not grow with the number of sets in its task', async () => {
   /** Processor time for 4,000 sets in tasks of that size, each in a page of its own, µs. */
   const cost = async (size: number) => {
     const began = cpuUsage()

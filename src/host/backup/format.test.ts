@@ -1,6 +1,7 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { arrayHead, changed, cut, outcomeOf, repeated, shortestTime, weight } from '../../../test/damage.js'
+import { everyNth } from '../../../test/thorough.js'
 import { countersMax } from '../../machine/counter/limits.js'
 import { largeStoreKeysMax } from '../../machine/store/limits.js'
 import { crc32 } from '../../raft/snapshots/checksum.js'
@@ -67,15 +68,20 @@ describe('costs about as much as a valid export of its size:', () => {
   const part = encodeValue(new Uint8Array(size / 64))
   const valid = encodeBackup({ ...empty, keys: Array.from({ length: 64 }, (_, i) => [`${i}`, part]) })
 
-  it.each([
-    ['a file of empty items', flood],
-    ['a body of empty items', () => around(flood())],
-    ['a value of empty items', () => encodeBackup({ ...empty, keys: [['key', flood()]] })],
-    [
-      'keys that are all malformed',
-      () => around(encode({ ...empty, keys: Array(130_000).fill(0), variables: [['', new Uint8Array(size)]] })),
-    ],
-  ])('%s', (_what, make) => {
+  it.each(
+    everyNth(
+      [
+        ['a file of empty items', flood],
+        ['a body of empty items', () => around(flood())],
+        ['a value of empty items', () => encodeBackup({ ...empty, keys: [['key', flood()]] })],
+        [
+          'keys that are all malformed',
+          () => around(encode({ ...empty, keys: Array(130_000).fill(0), variables: [['', new Uint8Array(size)]] })),
+        ],
+      ] as const,
+      2,
+    ),
+  )('%s', (_what, make) => {
     const data = make()
     expect(shortestTime(() => decodeBackup(data)) / shortestTime(() => decodeBackup(valid))).toBeLessThan(10)
   })

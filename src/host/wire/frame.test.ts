@@ -1,5 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { isThorough } from '../../../test/thorough.js'
 import type { Configuration } from '../../raft/entry.js'
 import type { Message } from '../../raft/message.js'
 import { noop as noopAt } from '../../raft/test-cluster.js'
@@ -152,7 +153,7 @@ it('caches the head of a malformed frame correctly', () => {
 
 it('decodes a frame inside a larger buffer, and reads nothing outside of it', () => {
   const inner = encodeFrame(frame)
-  for (let begin = 0; begin < 20; begin++) {
+  for (let begin = 0; begin < 20; begin += isThorough ? 1 : 7) {
     const outer = new Uint8Array(inner.length + 40).fill(1)
     outer.set(inner, begin)
     expect(decodeFrame(outer.subarray(begin, begin + inner.length))).toEqual({ ok: true, frame })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { everyNth } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { editKey } from '../../client/store/edit.js'
 import type { Waiting } from '../../client/waiting.js'
 import { observeSaving } from '../index.js'
@@ -63,7 +63,7 @@ describe('[X10] a lease is a lease', () => {
       lines.flatMap((line) => [1_000, 2_500, 4_000, 5_000, 6_000].map((ms) => [count, name, line, ms] as const)),
     ),
   )
-  it.each(everyNth(gaps, 9))(
+  it.each(everyNth(gaps, isThorough ? 9 : 40, 9))(
     'of %i holders that write, %s is %s for %i ms: all lasts',
     async (count, name, line, ms) => {
       const { people, network, gap, eachSecond, done } = await together(count, `${name} ${ms}`)
@@ -83,7 +83,7 @@ describe('[X10] a lease is a lease', () => {
   )
 
   const pairs = gaps.filter(([count]) => count === 2)
-  it.each(everyNth(pairs, 9))(
+  it.runIf(isThorough).each(everyNth(pairs, 9))(
     'of %i, %s holds nothing and is %s for %i ms: the other keeps her lock',
     async (_, name, line, ms) => {
       const { people, network, gap, eachSecond, done } = await together(2, `other ${name} ${ms}`)
@@ -100,7 +100,7 @@ describe('[X10] a lease is a lease', () => {
     },
   )
 
-  it.each(everyNth(gaps, 21))(
+  it.each(everyNth(gaps, isThorough ? 21 : 40, 21))(
     'of %i, %s is %s for %i ms with decisions under way: each counts once',
     async (count, name, line, ms) => {
       const { people, network, gap, eachSecond, done } = await together(count, `decisions ${name} ${ms}`)
@@ -118,7 +118,7 @@ describe('[X10] a lease is a lease', () => {
     },
   )
 
-  it('the only voter loses packets for 6 s, while a hidden phone writes', async () => {
+  it.runIf(isThorough)('the only voter loses packets for 6 s, while a hidden phone writes', async () => {
     const { people, ann, doubles, network, gap, eachSecond, done, until } = await together(2)
     doubles.pages[1]?.setCondition({ visible: false, phone: true, frozen: false })
     await until(() => ann.room.members.current.some(({ role }) => role === 'learner'))
@@ -131,7 +131,7 @@ describe('[X10] a lease is a lease', () => {
     expect([lock.state, results.flatMap(({ rejected }) => rejected)]).toEqual(['held', []])
   })
 
-  it('her probes are lost with her socket, and she does not go on by their silence', async () => {
+  it.runIf(isThorough)('her probes are lost with her socket, and she does not go on by their silence', async () => {
     const trip = await together(3)
     const { ann, ben, people, doubles, network, done, gap, until } = trip
     const lock = await done(ann.room.locks.acquire('plan'))
@@ -154,31 +154,34 @@ describe('[X10] a lease is a lease', () => {
     expect(lock.state).toBe('held')
   })
 
-  it('the others have saved work in his gap, and his link to their leader is the last to work again', async () => {
-    const { ann, ben, people, doubles, network, done, gap, eachSecond } = await together(3)
-    const lock = await done(ben.room.locks.acquire('plan'))
-    const [{ ether } = expect.unreachable()] = doubles.rooms.values()
-    const writers = people.map(({ room }) => eachSecond((n) => room.store.set(room.user, n)))
-    await network.advance(2_000)
-    const isBack = gap('ben', 'offline', 2_500)
-    for (const { room } of people) ether.giveUp(room.peerId, ben.room.peerId)
-    await isBack
-    // The new link falls silent right after its greeting.
-    await done(
-      new Promise((resolve) => {
-        const stop = ben.room.members.subscribe((members) => {
-          if (!members.some(({ user, connected }) => user === 'ann' && connected)) return
-          ether.block(ann.room.peerId, ben.room.peerId, false)
-          resolve(stop())
-        })
-      }),
-    )
-    await network.advance(3_300)
-    ether.heal()
-    await network.advance(10_000)
-    const results = await Promise.all(writers.map((stop) => stop()))
-    expect([lock.state, results.flatMap(({ rejected }) => rejected)]).toEqual(['held', []])
-  })
+  it.runIf(isThorough)(
+    'the others have saved work in his gap, and his link to their leader is the last to work again',
+    async () => {
+      const { ann, ben, people, doubles, network, done, gap, eachSecond } = await together(3)
+      const lock = await done(ben.room.locks.acquire('plan'))
+      const [{ ether } = expect.unreachable()] = doubles.rooms.values()
+      const writers = people.map(({ room }) => eachSecond((n) => room.store.set(room.user, n)))
+      await network.advance(2_000)
+      const isBack = gap('ben', 'offline', 2_500)
+      for (const { room } of people) ether.giveUp(room.peerId, ben.room.peerId)
+      await isBack
+      // The new link falls silent right after its greeting.
+      await done(
+        new Promise((resolve) => {
+          const stop = ben.room.members.subscribe((members) => {
+            if (!members.some(({ user, connected }) => user === 'ann' && connected)) return
+            ether.block(ann.room.peerId, ben.room.peerId, false)
+            resolve(stop())
+          })
+        }),
+      )
+      await network.advance(3_300)
+      ether.heal()
+      await network.advance(10_000)
+      const results = await Promise.all(writers.map((stop) => stop()))
+      expect([lock.state, results.flatMap(({ rejected }) => rejected)]).toEqual(['held', []])
+    },
+  )
 
   it("a holder's write is saving while her lease runs, and then reaches her disk", async () => {
     const { ben, network, done, timeOf, until } = await together(3)
@@ -191,7 +194,7 @@ describe('[X10] a lease is a lease', () => {
     await until(() => savingOf(ben) === 'local', 1_000)
   })
 
-  it.each(['is hidden', 'leaves', 'calls recover()'])('a holder that %s drafts at once', async (how) => {
+  it.each(everyNth(['is hidden', 'leaves', 'calls recover()'], 3))('a holder that %s drafts at once', async (how) => {
     const { ben, doubles, network, done, timeOf, enter } = await together(2)
     await done(ben.room.locks.acquire('plan'))
     network.goOffline('ben')
@@ -217,27 +220,30 @@ describe('[X10] a lease is a lease', () => {
     expect(await timeOf(edit.finish())).toBeLessThan(1_000)
   })
 
-  it.each(lines)('both of a pair are %s, and the first that is back waits for the other', async (line) => {
-    const { people, doubles, network, done, gap, eachSecond } = await together(2)
-    const locks = await done(Promise.all(people.map(({ room }) => room.locks.acquire(room.user))))
-    const writers = people.map(({ room }) => eachSecond((n) => room.store.set(room.user, n)))
-    doubles.setLine('ben', line)
-    await gap('ann', line, 4_000)
-    await gap('ben', line, 2_000)
-    await network.advance(15_000)
-    const results = await Promise.all(writers.map((stop) => stop()))
-    expect([locks.map(({ state }) => state), results.flatMap(({ rejected }) => rejected)]).toEqual([
-      ['held', 'held'],
-      [],
-    ])
-  })
+  it.runIf(isThorough).each(lines)(
+    'both of a pair are %s, and the first that is back waits for the other',
+    async (line) => {
+      const { people, doubles, network, done, gap, eachSecond } = await together(2)
+      const locks = await done(Promise.all(people.map(({ room }) => room.locks.acquire(room.user))))
+      const writers = people.map(({ room }) => eachSecond((n) => room.store.set(room.user, n)))
+      doubles.setLine('ben', line)
+      await gap('ann', line, 4_000)
+      await gap('ben', line, 2_000)
+      await network.advance(15_000)
+      const results = await Promise.all(writers.map((stop) => stop()))
+      expect([locks.map(({ state }) => state), results.flatMap(({ rejected }) => rejected)]).toEqual([
+        ['held', 'held'],
+        [],
+      ])
+    },
+  )
 })
 
 describe('[N4] a write that reached both the room and a draft', () => {
   const cases = [2, 3].flatMap((count) =>
     ['ann', 'ben'].flatMap((name) => [0, 20, 40, 500].map((after) => [count, name, after] as const)),
   )
-  it.each(everyNth(cases, 9))(
+  it.each(everyNth(cases, isThorough ? 9 : 16, 9))(
     'of %i that write own keys, %s loses packets %i ms after a write',
     async (count, name, after) => {
       const { people, network, gap, eachSecond, until } = await together(count, `both ${after}`)
@@ -269,7 +275,7 @@ describe('[N4] a write that reached both the room and a draft', () => {
 })
 
 describe('[X7][X10] a late pong is no outage', () => {
-  it.each(['ann', 'ben'])(
+  it.each(everyNth(['ann', 'ben'], 2))(
     '%s locks her phone, and the write of the other is saved within 1 s of its answer',
     async (name) => {
       const { people, doubles, until } = await together(2)
@@ -283,7 +289,7 @@ describe('[X7][X10] a late pong is no outage', () => {
     },
   )
 
-  it('a lone page notices no stall of 1.5 s, at any instant', async () => {
+  it.runIf(isThorough)('a lone page notices no stall of 1.5 s, at any instant', async () => {
     const { ann, doubles, network, done, gap } = await together(1)
     const lock = await done(ann.room.locks.acquire('plan'))
     await network.settle()
@@ -300,55 +306,61 @@ describe('[X7][X10] a late pong is no outage', () => {
     ])
   })
 
-  it.each([6_000, 9_000])('writes and edits go on with the line, after a stall of %i ms in an upload', async (ms) => {
-    const { ann, doubles, network, gap, timeOf, until } = await together(1)
-    const edit = (text: string) => {
-      const field = editKey<string>(ann.room.store, 'plan')
-      field.update(() => text)
-      return field.finish()
-    }
-    // An upload of 40 s, as that of 10 MB at 2 Mbit/s.
-    doubles.mailbox.uploadRate = 1.5
-    await ann.set('photo', crypto.getRandomValues(new Uint8Array(60_000)))
-    await network.advance(2_900)
-    await gap('ann', 'silent', ms)
-    // X13: the copy with this grant has the photo too.
-    const asked = ann.room.locks.request('till', () => 'granted')
-    for (let i = 0; i < 6; i++) {
-      const calls = [ann.room.store.set('note', i), edit(`${i}`)]
-      expect(await timeOf(Promise.all(calls))).toBeLessThan(i === 0 ? 3_000 : 500)
-      await network.advance(1_000)
-    }
-    expect(savingOf(ann)).toBe('saving')
-    await until(() => savingOf(ann) === 'saved', 120_000)
-    expect(await asked).toBe('granted')
-  })
+  it.runIf(isThorough).each([6_000, 9_000])(
+    'writes and edits go on with the line, after a stall of %i ms in an upload',
+    async (ms) => {
+      const { ann, doubles, network, gap, timeOf, until } = await together(1)
+      const edit = (text: string) => {
+        const field = editKey<string>(ann.room.store, 'plan')
+        field.update(() => text)
+        return field.finish()
+      }
+      // An upload of 40 s, as that of 10 MB at 2 Mbit/s.
+      doubles.mailbox.uploadRate = 1.5
+      await ann.set('photo', crypto.getRandomValues(new Uint8Array(60_000)))
+      await network.advance(2_900)
+      await gap('ann', 'silent', ms)
+      // X13: the copy with this grant has the photo too.
+      const asked = ann.room.locks.request('till', () => 'granted')
+      for (let i = 0; i < 6; i++) {
+        const calls = [ann.room.store.set('note', i), edit(`${i}`)]
+        expect(await timeOf(Promise.all(calls))).toBeLessThan(i === 0 ? 3_000 : 500)
+        await network.advance(1_000)
+      }
+      expect(savingOf(ann)).toBe('saving')
+      await until(() => savingOf(ann) === 'saved', 120_000)
+      expect(await asked).toBe('granted')
+    },
+  )
 
   const jumps = [0, 300, 600].flatMap((after) => [1_500, 2_000].map((lag) => [2 * lag, after] as const))
-  it.each(everyNth(jumps, 3))("a pair's round trip jumps to %i ms, %i ms after a write", async (trip, after) => {
-    const { people, ann, ben, doubles, network, done, eachSecond, until } = await together(2)
-    const [lock, lag] = [await done(ben.room.locks.acquire('plan')), trip / 2]
-    const resets: unknown[] = []
-    for (const { room } of people) room.addEventListener('reset', ({ detail }) => resets.push(detail.cause))
-    const writers = people.map(({ room }) => eachSecond((n) => room.store.set(room.user, n)))
-    await network.advance(2_000 + after)
-    for (const room of doubles.rooms.values()) room.ether.slowDown(ann.room.peerId, ben.room.peerId, lag)
-    for (const name of ['ann', 'ben']) doubles.internet.device(doubles.idOf(name)).lag = lag
-    doubles.mailbox.delay = () => lag
-    await network.advance(40_000)
-    const results = await Promise.all(writers.map((stop) => stop()))
-    expect([lock.signal.aborted, resets, results.flatMap(({ rejected }) => rejected)]).toEqual([false, [], []])
-    // A follower's confirmation takes two round trips, so its lock is unsure between two of them: at 3 s, for about 1 s.
-    await until(() => lock.state === 'held', trip > 3_000 ? 10_000 : 2_000)
-    // On such a line both pages send. That takes four round trips, or eight if their copies cross.
-    await until(() => people.every((one) => savingOf(one) === 'saved'), 10 * trip)
-  })
+  it.runIf(isThorough).each(everyNth(jumps, 3))(
+    "a pair's round trip jumps to %i ms, %i ms after a write",
+    async (trip, after) => {
+      const { people, ann, ben, doubles, network, done, eachSecond, until } = await together(2)
+      const [lock, lag] = [await done(ben.room.locks.acquire('plan')), trip / 2]
+      const resets: unknown[] = []
+      for (const { room } of people) room.addEventListener('reset', ({ detail }) => resets.push(detail.cause))
+      const writers = people.map(({ room }) => eachSecond((n) => room.store.set(room.user, n)))
+      await network.advance(2_000 + after)
+      for (const room of doubles.rooms.values()) room.ether.slowDown(ann.room.peerId, ben.room.peerId, lag)
+      for (const name of ['ann', 'ben']) doubles.internet.device(doubles.idOf(name)).lag = lag
+      doubles.mailbox.delay = () => lag
+      await network.advance(40_000)
+      const results = await Promise.all(writers.map((stop) => stop()))
+      expect([lock.signal.aborted, resets, results.flatMap(({ rejected }) => rejected)]).toEqual([false, [], []])
+      // A follower's confirmation takes two round trips, so its lock is unsure between two of them: at 3 s, for about 1 s.
+      await until(() => lock.state === 'held', trip > 3_000 ? 10_000 : 2_000)
+      // On such a line both pages send. That takes four round trips, or eight if their copies cross.
+      await until(() => people.every((one) => savingOf(one) === 'saved'), 10 * trip)
+    },
+  )
 })
 
 describe('[X10] a lone page decides on fresh data', () => {
   const takeSeat = ({ room }: Person) => room.store.compareAndSet('seat', { revision: 0 }, room.user)
 
-  it.each(['is in confirm()', 'holds a lock in confirm()', 'is hidden on a dead line'])(
+  it.each(everyNth(['is in confirm()', 'holds a lock in confirm()', 'is hidden on a dead line'], 3, 1))(
     'Ann %s while Ben takes the seat, and she gets false',
     async (how) => {
       const trip = await together(1)
@@ -376,11 +388,17 @@ describe('[X10] a lone page decides on fresh data', () => {
     },
   )
 
-  it.each([
-    ['her lid is shut', 500, ['held']],
-    ['her line is silent', 500, ['held']],
-    ['her line stays silent', 12_000, ['lost', 'held']],
-  ])('a newcomer asks for her lock while %s, and goes on', async (how, more, states) => {
+  it.each(
+    everyNth(
+      [
+        ['her lid is shut', 500, ['held']],
+        ['her line is silent', 500, ['held']],
+        ['her line stays silent', 12_000, ['lost', 'held']],
+      ] as const,
+      3,
+      2,
+    ),
+  )('a newcomer asks for her lock while %s, and goes on', async (how, more, states) => {
     const { ann, doubles, network, done, open, until } = await together(1)
     const locks = [await done(ann.room.locks.acquire('plan'))]
     await network.settle()
@@ -433,29 +451,32 @@ describe('[X10] a lone page decides on fresh data', () => {
     },
   )
 
-  it('a loop of decisions lists the box once in 2 s at most, and its calls keep their order', async () => {
-    const { ann, doubles, network, done, timeOf } = await together(1)
-    let lists = 0
-    doubles.mailbox.passes = ({ call }, step) => {
-      if (call === 'list' && step === 'request') lists += 1
-      return true
-    }
-    await network.advance(5_000)
-    const { store } = ann.room
-    const [, revision, entries] = await done(Promise.all([takeSeat(ann), store.set('note', 1), store.entries('')]))
-    expect(entries.find(({ key }) => key === 'seat')?.revision).toBeLessThan(revision)
-    const [from, times] = [doubles.world.now, [] as number[]]
-    for (let i = 0; i < 100; i++) {
-      times.push(await timeOf(ann.room.counter('n').add(1)))
-      await network.advance(80)
-    }
-    // An upload takes 50 ms. Virtual time also follows real time, so a busy machine lengthens single calls.
-    expect(times.filter((time) => time < 100).length).toBeGreaterThan(75)
-    expect(Math.max(...times)).toBeLessThan(1_000)
-    expect(lists).toBeLessThan((doubles.world.now - from) / 2_000 + 2)
-  })
+  it.runIf(isThorough)(
+    'a loop of decisions lists the box once in 2 s at most, and its calls keep their order',
+    async () => {
+      const { ann, doubles, network, done, timeOf } = await together(1)
+      let lists = 0
+      doubles.mailbox.passes = ({ call }, step) => {
+        if (call === 'list' && step === 'request') lists += 1
+        return true
+      }
+      await network.advance(5_000)
+      const { store } = ann.room
+      const [, revision, entries] = await done(Promise.all([takeSeat(ann), store.set('note', 1), store.entries('')]))
+      expect(entries.find(({ key }) => key === 'seat')?.revision).toBeLessThan(revision)
+      const [from, times] = [doubles.world.now, [] as number[]]
+      for (let i = 0; i < 100; i++) {
+        times.push(await timeOf(ann.room.counter('n').add(1)))
+        await network.advance(80)
+      }
+      // An upload takes 50 ms. Virtual time also follows real time, so a busy machine lengthens single calls.
+      expect(times.filter((time) => time < 100).length).toBeGreaterThan(75)
+      expect(Math.max(...times)).toBeLessThan(1_000)
+      expect(lists).toBeLessThan((doubles.world.now - from) / 2_000 + 2)
+    },
+  )
 
-  it('the hint of each slow list ends with its wait, by a status that the app hears', async () => {
+  it.runIf(isThorough)('the hint of each slow list ends with its wait, by a status that the app hears', async () => {
     const { enter, doubles, network, done } = await planTrip()
     const heard: string[] = []
     const { room } = await enter('ann', { onWaiting: ({ reason }) => heard.push(reason) })
@@ -475,7 +496,7 @@ describe('[X10] a lone page decides on fresh data', () => {
     }
   })
 
-  it.each(['fails', 'stalls'])('a box that %s delays a decision, and no hold or release', async (how) => {
+  it.each(everyNth(['fails', 'stalls'], 2))('a box that %s delays a decision, and no hold or release', async (how) => {
     const { enter, doubles, network, done, until } = await planTrip()
     const reasons: Waiting[] = []
     const { room } = await enter('ann', { onWaiting: (why) => reasons.push(why) })
@@ -505,19 +526,22 @@ describe('[X10] a lone page decides on fresh data', () => {
 })
 
 describe('[X10] a new room without a network', () => {
-  it.each(lines.flatMap((line) => (['local', 'ready'] as const).map((until) => [line, until] as const)))(
-    'opens within 4 s on a line that is %s, with until: %s',
-    async (line, until) => {
-      const { enter, visit, doubles } = await planTrip()
-      doubles.setLine('ann', line)
-      const from = doubles.world.now
-      const ann = await enter('ann', { until })
-      expect(doubles.world.now - from).toBeLessThan(4_000)
-      await ann.set('milk', 1)
-      doubles.setLine('ann', 'up')
-      await ann.saved()
-      await ann.crash()
-      expect(await visit('ben', ({ store }) => store())).toEqual({ milk: 1 })
-    },
-  )
+  it.each(
+    everyNth(
+      lines.flatMap((line) => (['local', 'ready'] as const).map((until) => [line, until] as const)),
+      4,
+      3,
+    ),
+  )('opens within 4 s on a line that is %s, with until: %s', async (line, until) => {
+    const { enter, visit, doubles } = await planTrip()
+    doubles.setLine('ann', line)
+    const from = doubles.world.now
+    const ann = await enter('ann', { until })
+    expect(doubles.world.now - from).toBeLessThan(4_000)
+    await ann.set('milk', 1)
+    doubles.setLine('ann', 'up')
+    await ann.saved()
+    await ann.crash()
+    expect(await visit('ben', ({ store }) => store())).toEqual({ milk: 1 })
+  })
 })
