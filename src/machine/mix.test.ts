@@ -201,7 +201,7 @@ it('[S10][T1] no request waits for ever, tokens rise, and a restored state equal
       const play = new Play()
       for (const [one, ms] of steps) play.run(one, ms)
     }),
-    { numRuns: isThorough ? 150 : 50 },
+    { numRuns: isThorough ? 150 : 10 },
   )
 })
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import { peerOf } from '../client/entry-peer.js'
 import { replicate } from '../reducer/index.js'
 import { mailbox } from './index.js'
@@ -99,7 +100,7 @@ describe('[X1][X3] histories that have parted', () => {
     expect(await visit('cat', ({ store }) => store())).toEqual({ city: 'Porto', ann: 1 })
   })
 
-  it('a carried write that waits for a lock keeps no later write unsaved', async () => {
+  it.runIf(isThorough)('a carried write that waits for a lock keeps no later write unsaved', async () => {
     const { visit, enter, done } = await planTrip()
     await visit('ann', ({ set }) => set('city', 'Porto'))
     const killed = await enter('ann')

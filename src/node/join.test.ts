@@ -172,7 +172,7 @@ it.runIf(isThorough)('[N8] goes on after the peer that left last has forgotten a
   expect(await back.counter('visits').get()).toBe(2)
 })
 
-it('merges two rooms that were founded apart', async () => {
+it.runIf(isThorough)('merges two rooms that were founded apart', async () => {
   const directories = [temporaryPath(), temporaryPath()]
   for (const [i, directory] of directories.entries()) {
     const alone = await enter({ directory })
@@ -195,7 +195,7 @@ it("founds a room over a slow transport in one life, also with until: 'local'", 
   expect(subscribe).toHaveBeenCalledOnce()
 })
 
-it('says why it waits when it has neither WebRTC nor a relay', async () => {
+it.runIf(isThorough)('says why it waits when it has neither WebRTC nor a relay', async () => {
   const hurry = useQuickTime()
   const options = { signaling: (await serve({ relay: false })).url, webrtc: false }
   await enter(options)
@@ -239,7 +239,7 @@ it('rejects with the limit if the server finds the room full, and joins once a s
   expect((await enter(options)).status).toBe('ready')
 })
 
-it('[M4] gives up its vote and the lead by setRole, and takes a vote again', async () => {
+it.runIf(isThorough)('[M4] gives up its vote and the lead by setRole, and takes a vote again', async () => {
   const options = { signaling: (await serve()).url, webrtc: false }
   const a = await enter({ ...options, directory: temporaryPath() })
   const b = await enter({ ...options, directory: temporaryPath() })

@@ -5,6 +5,7 @@
  */
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import { onPersisted, takeReady } from './durability.js'
 import { campaign } from './elections/candidate.js'
 import type { Entry, EntryId } from './entry.js'
@@ -17,7 +18,7 @@ import { Subject } from './test-fuzz-subject.js'
 import { tick } from './tick.js'
 
 /** For a long search: `FUZZ_RUNS=40000`. */
-const runs = Number(process.env['FUZZ_RUNS'] ?? 600)
+const runs = Number(process.env['FUZZ_RUNS'] ?? (isThorough ? 600 : 100))
 
 function play(start: Start, inputs: readonly Input[]): Subject {
   const subject = new Subject(start)
@@ -40,7 +41,7 @@ describe('one core with any well-formed input', () => {
     )
   })
 
-  it('the runs cover every role, every message type and every answer', async () => {
+  it.runIf(isThorough)('the runs cover every role, every message type and every answer', async () => {
     const seen = new Set<string>()
     const inputs = fc.array(input, { minLength: 30, maxLength: 60 })
     for (const [first, rest] of await fc.sample(fc.tuple(start, inputs), { numRuns: 300, seed: 1 })) {

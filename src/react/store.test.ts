@@ -1,6 +1,7 @@
 // @vitest-environment jsdom
 import { createElement as h } from 'react'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import { openRoom } from '../app/index.js'
 import { serveGuests } from '../guests/index.js'
 import { createSecret, editKey, type Room } from '../index.js'
@@ -112,7 +113,7 @@ it("`usePresence` has the other pages, and does not render for the page's own st
   await hook.until({ others: new Map([[other.peerId, { x: 2 }]]) })
 })
 
-it('`useBarrier` waits without a time-out, and takes its place again after a sleep', async () => {
+it.runIf(isThorough)('`useBarrier` waits without a time-out, and takes its place again after a sleep', async () => {
   const use = () => useBarrier<number>('vote', { parties: 2 })
   const [mine, theirs] = [mount(use), mount(use, other)]
   for (const hook of [mine, theirs]) await hook.until({ isDue: true, isLive: true })
@@ -172,7 +173,7 @@ it('guests get no optimistic view', async () => {
   expect(() => guests.share('all', room.store.observeAll('', { optimistic: true }))).toThrow(TypeError)
 })
 
-it('a loop of writes under useEntries fills no Map for each write', async () => {
+it.runIf(isThorough)('a loop of writes under useEntries fills no Map for each write', async () => {
   const { now, until } = mount(() => ({ size: useEntries('row/')?.size }))
   await until({ size: 0 })
   const set = vi.spyOn(Map.prototype, 'set')

@@ -1,5 +1,6 @@
 /** A page works for the account that opened it. `test/browser/accounts.spec.ts` has these stories in Chromium. */
 import { expect, it } from 'vitest'
+import { everyNth } from '../../test/thorough.js'
 import { acme, httpError, planOffice } from './test-office.js'
 
 async function loggedIn() {
@@ -10,29 +11,32 @@ async function loggedIn() {
   return { ...office, ann, sit, writers, browser: ann.browser }
 }
 
-it.each(['ben', 'eve'])('shows %s no draft, takes no typing, and goes on when she is back', async (other) => {
-  const { ann, browser, until, pass, writers, database } = await loggedIn()
-  ann.type({ phone: '222' })
-  browser.session = other
-  ann.show()
-  await until(() => ann.record.current.status === 'otherAccount', 200)
-  expect([ann.record.current, ann.records.observe().current.get(1)?.draft]).toMatchObject([
-    { mayEdit: false, draft: null },
-    undefined,
-  ])
-  expect(Object.values(ann.form.values).filter(Boolean)).toEqual([])
-  ann.type({ name: 'His' })
-  ann.record.discard()
-  await expect(ann.save()).rejects.toMatchObject({ reason: 'login' })
-  browser.session = null
-  ann.show()
-  await pass(10_000)
-  expect(ann.record.current.status).toBe('otherAccount')
+it.each(everyNth(['ben', 'eve'], 2, 1))(
+  'shows %s no draft, takes no typing, and goes on when she is back',
+  async (other) => {
+    const { ann, browser, until, pass, writers, database } = await loggedIn()
+    ann.type({ phone: '222' })
+    browser.session = other
+    ann.show()
+    await until(() => ann.record.current.status === 'otherAccount', 200)
+    expect([ann.record.current, ann.records.observe().current.get(1)?.draft]).toMatchObject([
+      { mayEdit: false, draft: null },
+      undefined,
+    ])
+    expect(Object.values(ann.form.values).filter(Boolean)).toEqual([])
+    ann.type({ name: 'His' })
+    ann.record.discard()
+    await expect(ann.save()).rejects.toMatchObject({ reason: 'login' })
+    browser.session = null
+    ann.show()
+    await pass(10_000)
+    expect(ann.record.current.status).toBe('otherAccount')
 
-  browser.session = 'ann'
-  await until(() => ann.record.current.status === 'ready' && ann.record.current.hasLock, 20_000)
-  expect([await ann.save(), database.values, writers()]).toEqual(['saved', { ...acme, phone: '222' }, ['ann']])
-})
+    browser.session = 'ann'
+    await until(() => ann.record.current.status === 'ready' && ann.record.current.hasLock, 20_000)
+    expect([await ann.save(), database.values, writers()]).toEqual(['saved', { ...acme, phone: '222' }, ['ann']])
+  },
+)
 
 it('goes on after a logout and a login, in that tab and in a second one', async () => {
   const { ann, sit, browser, pass, until, database } = await loggedIn()
@@ -65,10 +69,10 @@ it('a record that the app opens after a quick logout and login does not wait for
   await until(() => record.current.mayEdit, 200)
 })
 
-it.each(['ben', 'eve'])(
+it.each(everyNth(['ben', 'eve'], 2))(
   'sends nothing under the cookie of %s, who logs in at any instant of a slow save',
   async (other) => {
-    for (const ms of [100, 2_000, 4_000, 5_050]) {
+    for (const ms of everyNth([100, 2_000, 4_000, 5_050], 2, 1)) {
       const { ann, browser, database, sleep, pass, until, done, writers } = await loggedIn()
       ann.type({ phone: '222' })
       await pass(1_000)

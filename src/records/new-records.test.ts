@@ -1,5 +1,6 @@
 /** Forms for a new record, and what the app tells of its own changes and deletions. */
 import { expect, it } from 'vitest'
+import { everyNth } from '../../test/thorough.js'
 import { acme, httpError, planOffice } from './test-office.js'
 
 const blank = { name: '', phone: '', status: 'Lead' }
@@ -39,7 +40,7 @@ it('a double click makes one record, also of a form that she has not touched', a
   expect([names(), ann.texts.size]).toEqual([[''], 0])
 })
 
-it.each([new TypeError('Failed to fetch'), httpError(504)])(
+it.each(everyNth([new TypeError('Failed to fetch'), httpError(504)], 2))(
   'asks after a lost answer, also in the next page, and repeats only at her word: %o',
   async (failure) => {
     const { ann, sit, database, pass, done, names } = await atNewForm()
@@ -62,7 +63,7 @@ it.each([new TypeError('Failed to fetch'), httpError(504)])(
 )
 
 it('asks if the browser is killed at any instant of the request, and never makes two records', async () => {
-  for (const ms of [0, 10, 40, 59, 70]) {
+  for (const ms of everyNth([0, 10, 40, 59, 70], 2)) {
     const { ann, sit, kill, pass, names } = await atNewForm()
     ann.type({ name: 'Hers' })
     await pass(6_000)

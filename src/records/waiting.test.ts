@@ -1,6 +1,7 @@
 /** A save that she was promised is sent, or listed as one that needs her. */
 import { once } from 'node:events'
 import { expect, it } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import { httpError, planOffice } from './test-office.js'
 
 const hour = 3_600_000
@@ -117,7 +118,7 @@ it('lists the draft of a record that was deleted while she was away', async () =
   expect(listed()['1']).toMatchObject({ why: 'deleted', changes: [['Phone', '222']] })
 })
 
-it('honours Retry-After in all tabs', async () => {
+it.runIf(isThorough)('honours Retry-After in all tabs', async () => {
   const { desk, tab, database, pass, until } = await planOffice()
   const [ann, other] = [await desk('ann'), await tab('ann')]
   let calls = 0

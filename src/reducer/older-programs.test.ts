@@ -1,5 +1,6 @@
 /** What programs do that follow the manual of release 0.4.0 or 0.5.0. */
 import { describe, expect, it } from 'vitest'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import type { PagePeer } from '../client/page/peer.js'
 import { type Replicated, type ReplicateOptions, replicate } from './index.js'
 import { apart, list, Table, words } from './test-pages.js'
@@ -75,46 +76,52 @@ describe('a game that was played apart', () => {
     expect([ada.game.current, room.unmerged.current]).toEqual([['first', 'alone'], []])
   })
 
-  it('is offered as soon as room.unmerged has loaded after a reload, if it cannot be merged', async () => {
-    const sum = { initial: 0, reduce: (all: number, more: number) => all + more }
-    const { table, players } = await split(sum, 0)
-    await table.play(players[0], Array(1_100).fill(1), 550)
-    await table.play(players[2], Array(1_100).fill(2), 550)
-    await table.meet()
-    players[2].page.close()
-    const room = await table.run(table.network.page('cy').join('room', { user: 'cy', ...apart }))
-    const game = replicate(room, 'game', sum)
-    const offered = room.unmerged.loaded.then(async () => {
-      const states = game.unmergedStates(room.unmerged.current)
-      await room.dismiss(room.unmerged.current.map(({ id }) => id))
-      return states
-    })
-    expect(await table.run(offered)).toEqual([2_200])
-    await table.network.settle()
-    expect(room.unmerged.current).toEqual([])
-  })
+  it.runIf(isThorough)(
+    'is offered as soon as room.unmerged has loaded after a reload, if it cannot be merged',
+    async () => {
+      const sum = { initial: 0, reduce: (all: number, more: number) => all + more }
+      const { table, players } = await split(sum, 0)
+      await table.play(players[0], Array(1_100).fill(1), 550)
+      await table.play(players[2], Array(1_100).fill(2), 550)
+      await table.meet()
+      players[2].page.close()
+      const room = await table.run(table.network.page('cy').join('room', { user: 'cy', ...apart }))
+      const game = replicate(room, 'game', sum)
+      const offered = room.unmerged.loaded.then(async () => {
+        const states = game.unmergedStates(room.unmerged.current)
+        await room.dismiss(room.unmerged.current.map(({ id }) => id))
+        return states
+      })
+      expect(await table.run(offered)).toEqual([2_200])
+      await table.network.settle()
+      expect(room.unmerged.current).toEqual([])
+    },
+  )
 })
 
 describe('a game whose keys are deleted one by one', () => {
-  it.each([0, 1, 2, 3])('begins again, and a dispatch after %i deletions has a true answer', async (count) => {
-    const table = new Table()
-    const [ada, ben] = await table.seat(['ada', 'ben', 'cy'], list)
-    await table.play(ada, ['old'])
-    const keys = await table.run(ada.room.store.entries('reducer/game/'))
-    expect(keys).toHaveLength(3)
-    const remove = async (some: readonly { key: string }[]) => {
-      for (const { key } of some) await table.run(ada.room.store.delete(key))
-      await table.network.advance(100)
-    }
-    await remove(keys.slice(0, count))
-    const done = ben.game.dispatch('new')
-    await table.network.advance(200)
-    await remove(keys.slice(count))
-    await table.run(done)
-    await table.play(ada, ['next'])
-    // An action that was confirmed before the state was deleted goes with that state.
-    expect([ben.game.current, ben.errors]).toEqual([count < 2 ? ['next'] : ['new', 'next'], []])
-  })
+  it.each(everyNth([0, 1, 2, 3], isThorough ? 1 : 4, 2))(
+    'begins again, and a dispatch after %i deletions has a true answer',
+    async (count) => {
+      const table = new Table()
+      const [ada, ben] = await table.seat(['ada', 'ben', 'cy'], list)
+      await table.play(ada, ['old'])
+      const keys = await table.run(ada.room.store.entries('reducer/game/'))
+      expect(keys).toHaveLength(3)
+      const remove = async (some: readonly { key: string }[]) => {
+        for (const { key } of some) await table.run(ada.room.store.delete(key))
+        await table.network.advance(100)
+      }
+      await remove(keys.slice(0, count))
+      const done = ben.game.dispatch('new')
+      await table.network.advance(200)
+      await remove(keys.slice(count))
+      await table.run(done)
+      await table.play(ada, ['next'])
+      // An action that was confirmed before the state was deleted goes with that state.
+      expect([ben.game.current, ben.errors]).toEqual([count < 2 ? ['next'] : ['new', 'next'], []])
+    },
+  )
 
   it('begins again if its head is left', async () => {
     const table = new Table()
@@ -127,7 +134,7 @@ describe('a game whose keys are deleted one by one', () => {
   })
 })
 
-it('pending actions leave most of localStorage to the app, and all go in', async () => {
+it.runIf(isThorough)('pending actions leave most of localStorage to the app, and all go in', async () => {
   const table = new Table()
   const sizes = { initial: 0, reduce: (all: number, text: string) => all + text.length }
   const [ada, , cy] = await table.seat(['ada', 'ben', 'cy'], sizes)

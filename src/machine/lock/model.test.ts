@@ -1,5 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { isThorough } from '../../../test/thorough.js'
 import { lock, release, Script } from '../test-script.js'
 import { observeLock, queryLocks } from './view.js'
 
@@ -147,7 +148,7 @@ it('queues exactly as W3C Web Locks does, for any sequence of requests, releases
         expect(idsOf(queryLocks(script.state).held)).toEqual(all.sort((a, b) => a.order - b.order).map(({ id }) => id))
       }
     }),
-    { numRuns: 400 },
+    { numRuns: isThorough ? 400 : 40 },
   )
 })
 
@@ -178,6 +179,6 @@ it("[T1] the tokens of a name's exclusive grants only rise, and an entry grants 
         }
       }
     }),
-    { numRuns: 200 },
+    { numRuns: isThorough ? 200 : 40 },
   )
 })

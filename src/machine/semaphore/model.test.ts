@@ -1,5 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { isThorough } from '../../../test/thorough.js'
 import { applyEntry, decodeMachine, encodeMachine } from '../machine.js'
 import { permits, roomOf, type Script } from '../test-script.js'
 import { readSemaphore, semaphoresInUse } from './view.js'
@@ -190,7 +191,7 @@ it('grants as the rules say: never too many, by rank, all of a request or nothin
         over = excess
       }
     }),
-    { numRuns: 400 },
+    { numRuns: isThorough ? 400 : 40 },
   )
 })
 
@@ -222,7 +223,7 @@ it('[S10] a peer restored at any entry agrees, and every grant has a higher toke
       }
       expect(follower).toEqual(script.state)
     }),
-    { numRuns: 100 },
+    { numRuns: isThorough ? 100 : 25 },
   )
 })
 

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { isThorough } from '../../../test/thorough.js'
 import { queryLocks } from '../lock/view.js'
 import { applyEntry, decodeMachine, encodeMachine } from '../machine.js'
 import type { SemaphoreCommand } from '../semaphore/command.js'
@@ -320,7 +321,7 @@ const crowded = fc.array(
 )
 const steps = fc.oneof(varied, crowded)
 
-it('a request is refused exactly if some node could then never go on', async () => {
+it.runIf(isThorough)('a request is refused exactly if some node could then never go on', async () => {
   const count = { granted: 0, queued: 0, refused: 0, mixed: 0, resized: 0, shrunk: 0, kept: 0 }
   await fc.assert(
     fc.property(steps, (all) => {

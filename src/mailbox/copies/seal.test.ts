@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { deflateSync } from 'node:zlib'
 import * as fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { isThorough } from '../../../test/thorough.js'
 import { encode } from '../../shared/codec.js'
 import { sealAs } from '../test-trip.js'
 import { contentBytesMax, keysOf, seal, unseal } from './seal.js'
@@ -42,7 +43,7 @@ describe('[X1] the reader of copies', () => {
     )
   })
 
-  it('neither seals nor unpacks more than its limit', async () => {
+  it.runIf(isThorough)('neither seals nor unpacks more than its limit', async () => {
     const letter = new Uint8Array(contentBytesMax + 1)
     expect(await seal({ generation: 1, stamp: '', letter, documents: [] }, key)).toBeNull()
     expect(await unseal(await withSoundSeal(deflateSync(letter)), key)).toBe('too-large')

@@ -1,6 +1,6 @@
 /** A page returns beside a colleague who has gone on from the box's copy. */
 import { describe, expect, it } from 'vitest'
-import { everyNth } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { planWitnessedTrip } from '../test-trip.js'
 
 const latency = 60
@@ -70,17 +70,20 @@ function slowHerDisk(doubles: Trip['doubles']): void {
 }
 
 describe('[X14] a page that returns begins from the copy', () => {
-  it.each(Object.keys(stories))('and gets no snapshot from her colleague, if %s', async (story) => {
-    const { open, done, ben, token, whole, merges, warnings } = await tell(story)
-    const sentBefore = (await done(ben.room.metrics())).bytesSent
-    const ann = await open('ann')
-    const causes: string[] = []
-    ann.room.addEventListener('reset', ({ detail }) => causes.push(detail.cause))
-    expect(await done(ann.room.locks.request('desk', (lock) => lock.token))).toBeGreaterThan(token)
-    expect((await done(ben.room.metrics())).bytesSent - sentBefore).toBeLessThan(roomBytes / 5)
-    expect([causes.includes('merged'), await ann.store(), await ben.store()]).toEqual([Boolean(merges), whole, whole])
-    expect([ann.room.unmerged.current, warnings.filter((text) => !text.includes('unreachable'))]).toEqual([[], []])
-  })
+  it.each(everyNth(Object.keys(stories), isThorough ? 1 : 5, 4))(
+    'and gets no snapshot from her colleague, if %s',
+    async (story) => {
+      const { open, done, ben, token, whole, merges, warnings } = await tell(story)
+      const sentBefore = (await done(ben.room.metrics())).bytesSent
+      const ann = await open('ann')
+      const causes: string[] = []
+      ann.room.addEventListener('reset', ({ detail }) => causes.push(detail.cause))
+      expect(await done(ann.room.locks.request('desk', (lock) => lock.token))).toBeGreaterThan(token)
+      expect((await done(ben.room.metrics())).bytesSent - sentBefore).toBeLessThan(roomBytes / 5)
+      expect([causes.includes('merged'), await ann.store(), await ben.store()]).toEqual([Boolean(merges), whole, whole])
+      expect([ann.room.unmerged.current, warnings.filter((text) => !text.includes('unreachable'))]).toEqual([[], []])
+    },
+  )
 
   it('also if his claim arrives while her slow disk stores the copy', async () => {
     const { open, done, doubles, ben, whole } = await tell('he has written')
@@ -117,7 +120,7 @@ describe('[X14] a page that returns begins from the copy', () => {
     expect([await (await enter('ann')).store(), await ben.store()]).toEqual([both, both])
   })
 
-  it('and can then lead, and give the room to a newcomer', async () => {
+  it.runIf(isThorough)('and can then lead, and give the room to a newcomer', async () => {
     const { enter, until, network, ben, whole } = await tell('he has written')
     const ann = await enter('ann')
     await network.advance(3_000)
@@ -131,24 +134,27 @@ describe('[X14] a page that returns begins from the copy', () => {
   const cases = Object.keys(stories).flatMap((story) =>
     faults.flatMap((fault) => steps(50, 40).map((ms) => [story, fault, ms] as const)),
   )
-  it.each(everyNth(cases, 206))('%s, and %s after %i ms: no write is lost', async (story, fault, ms) => {
-    const { open, enter, done, network, doubles, ben, whole, token } = await tell(story)
-    let ann = await open('ann')
-    if (ms % 80 === 0) slowHerDisk(doubles)
-    await network.advance(ms)
-    if (fault === 'his tab crashes') ben.page.crash()
-    else if (fault === 'his tab closes') ben.page.close()
-    else if (fault === 'her line dies') doubles.setLine('ann', 'silent')
-    else if (fault === 'she opens a second tab') ann = await open('ann')
-    else {
-      await ann.crash()
-      ann = await open('ann')
-    }
-    await ann.set('after', 1)
-    doubles.setLine('ann', 'up')
-    expect(await done(ann.room.locks.request('desk', (lock) => lock.token))).toBeGreaterThan(token)
-    await ann.saved()
-    const all = { ...whole, after: 1 }
-    expect([await ann.store(), await (await enter('cat')).store(), ann.room.unmerged.current]).toEqual([all, all, []])
-  })
+  it.each(everyNth(cases, isThorough ? 206 : cases.length, 1_030))(
+    '%s, and %s after %i ms: no write is lost',
+    async (story, fault, ms) => {
+      const { open, enter, done, network, doubles, ben, whole, token } = await tell(story)
+      let ann = await open('ann')
+      if (ms % 80 === 0) slowHerDisk(doubles)
+      await network.advance(ms)
+      if (fault === 'his tab crashes') ben.page.crash()
+      else if (fault === 'his tab closes') ben.page.close()
+      else if (fault === 'her line dies') doubles.setLine('ann', 'silent')
+      else if (fault === 'she opens a second tab') ann = await open('ann')
+      else {
+        await ann.crash()
+        ann = await open('ann')
+      }
+      await ann.set('after', 1)
+      doubles.setLine('ann', 'up')
+      expect(await done(ann.room.locks.request('desk', (lock) => lock.token))).toBeGreaterThan(token)
+      await ann.saved()
+      const all = { ...whole, after: 1 }
+      expect([await ann.store(), await (await enter('cat')).store(), ann.room.unmerged.current]).toEqual([all, all, []])
+    },
+  )
 })

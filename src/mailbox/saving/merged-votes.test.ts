@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { isThorough } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { OutcomeUnknownError } from '../../client/errors.js'
 import { planTable } from '../test-table.js'
 
@@ -8,25 +8,28 @@ const instants = isThorough ? [0, 5, 10, 15, 20, 25, 30, 40, 60, 500] : [15]
 const cases = ['ann', 'ben'].flatMap((first) => instants.map((ms) => [first, ms] as const))
 
 describe("[S12] a user's vote outlives a merge", () => {
-  it.each(cases)('is sent again while its phase is open (%s leads, offline after %i ms)', async (first, ms) => {
-    const { gather, doubles, network, done, until } = await planTable({})
-    const people = await gather(first, first === 'ann' ? 'ben' : 'ann')
-    const [ann, ben] = first === 'ann' ? people : [people[1], people[0]]
-    const hers = ann.move('rock')
-    await network.advance(ms)
-    doubles.setLine('ann', 'offline')
-    await done(Promise.all([ann.room.store.set('ann', 1), ben.room.store.set('ben', 1)]))
-    await network.advance(20_000)
-    expect(ben.moved()).toEqual([])
-    doubles.setLine('ann', 'up')
-    await until(() => ann.seen.merges > 0 && ben.moved().length > 0)
-    const his = await done(ben.move('paper'))
-    expect([his, await done(hers)]).toEqual([expect.stringMatching(/^1: rock, paper/), his])
-    await network.settle()
-    expect([ann.moved(), ann.view.current.phase]).toEqual([[], 2])
-  })
+  it.each(everyNth(cases, 2))(
+    'is sent again while its phase is open (%s leads, offline after %i ms)',
+    async (first, ms) => {
+      const { gather, doubles, network, done, until } = await planTable({})
+      const people = await gather(first, first === 'ann' ? 'ben' : 'ann')
+      const [ann, ben] = first === 'ann' ? people : [people[1], people[0]]
+      const hers = ann.move('rock')
+      await network.advance(ms)
+      doubles.setLine('ann', 'offline')
+      await done(Promise.all([ann.room.store.set('ann', 1), ben.room.store.set('ben', 1)]))
+      await network.advance(20_000)
+      expect(ben.moved()).toEqual([])
+      doubles.setLine('ann', 'up')
+      await until(() => ann.seen.merges > 0 && ben.moved().length > 0)
+      const his = await done(ben.move('paper'))
+      expect([his, await done(hers)]).toEqual([expect.stringMatching(/^1: rock, paper/), his])
+      await network.settle()
+      expect([ann.moved(), ann.view.current.phase]).toEqual([[], 2])
+    },
+  )
 
-  it('resolves with the result of a phase that has counted it', async () => {
+  it.runIf(isThorough)('resolves with the result of a phase that has counted it', async () => {
     const { gather, doubles, network, done } = await planTable({})
     const [ann, ben] = await gather('ann', 'ben')
     const hers = ann.move('rock')
@@ -42,10 +45,15 @@ describe("[S12] a user's vote outlives a merge", () => {
     expect(ben.moved()).toEqual([])
   })
 
-  it.each([
-    [1, 'phase 1 of the barrier "match" went on without this arrival'],
-    [2, 'phase 1 of the barrier "match" went on with or without this arrival'],
-  ])('rejects if the others have played %i rounds', async (rounds, message) => {
+  it.each(
+    everyNth<[number, string]>(
+      [
+        [1, 'phase 1 of the barrier "match" went on without this arrival'],
+        [2, 'phase 1 of the barrier "match" went on with or without this arrival'],
+      ],
+      2,
+    ),
+  )('rejects if the others have played %i rounds', async (rounds, message) => {
     const { gather, doubles, network, done } = await planTable({})
     const [ann, ben, cat] = await gather('ann', 'ben', 'cat')
     const hers = ann.move('rock')
@@ -62,7 +70,7 @@ describe("[S12] a user's vote outlives a merge", () => {
     expect(ben.moved()).toEqual([])
   })
 
-  it("does not count for the other history's phase of the same number", async () => {
+  it.runIf(isThorough)("does not count for the other history's phase of the same number", async () => {
     const { gather, network, done, until } = await planTable({})
     const [ann, ben, cat, dan] = await gather('ann', 'ben', 'cat', 'dan')
     network.cutMailbox()
@@ -82,7 +90,7 @@ describe("[S12] a user's vote outlives a merge", () => {
     expect([ben.view.current.phase, ben.moved(), dan.moved()]).toEqual([2, [stayer], [stayer]])
   })
 
-  it.each(instants)('counts for no unseen round if she votes %i ms after waking', async (ms) => {
+  it.runIf(isThorough).each(instants)('counts for no unseen round if she votes %i ms after waking', async (ms) => {
     const { gather, doubles, network, done } = await planTable({})
     const [ann, ben, cat] = await gather('ann', 'ben', 'cat')
     doubles.setLine('ann', 'offline')

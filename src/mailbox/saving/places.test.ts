@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { editKey } from '../../client/store/edit.js'
 import { replicate } from '../../reducer/index.js'
 import { observeSaving } from '../index.js'
@@ -164,10 +165,16 @@ describe('[X8] a stored move that no open game sends', () => {
     return trip
   }
 
-  it.each([
-    ['the rules', 0, 'the game is over'],
-    ['a new version', 1, 'version'],
-  ])('is no unsent work after a refusal by %s, and stays in `dropped`', async (_, version, why) => {
+  it.each(
+    everyNth<[string, number, string]>(
+      [
+        ['the rules', 0, 'the game is over'],
+        ['a new version', 1, 'version'],
+      ],
+      2,
+      1,
+    ),
+  )('is no unsent work after a refusal by %s, and stays in `dropped`', async (_, version, why) => {
     const { enter, visit, reach, done, until, logOut, close } = await moveOffline()
     await visit('ben', ({ room }) => done(replicate(room, 'chess', short).dispatch('d5')))
     for (const opensGame of [true, false, true]) {
@@ -213,7 +220,7 @@ describe('[X8] a stored move that no open game sends', () => {
 })
 
 describe('[X8] the pending copy of a game', () => {
-  it('is saved, since another browser merges it from the box', async () => {
+  it.runIf(isThorough)('is saved, since another browser merges it from the box', async () => {
     const { enter, network, reach, done, until, logOut, close } = await plan()
     async function play(name: string, move: string, state: string) {
       const person = await enter(name)

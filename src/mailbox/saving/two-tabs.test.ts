@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { Doc } from 'yjs'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import type { Room } from '../../client/room.js'
 import { ComityProvider } from '../../yjs/index.js'
 import { observeSaving } from '../index.js'
@@ -54,35 +55,38 @@ describe('[X8][L4] a tab that is suspended without an event, and keeps its locks
     return { ...trip, first, isUnsent }
   }
 
-  it.each(['alone', 'in company'])('leaves its offline work to a new tab, which says saved: %s', async (how) => {
-    const { first, enter, network, until, done, isUnsent } = await plan()
-    const ben = how === 'in company' ? await enter('ben') : undefined
-    const notes = textOf(first)
-    await done(notes.provider.loaded)
-    network.goOffline('ann')
-    notes.text.insert(0, 'offline')
-    await done(Promise.all([first.room.store.set('note', 'offline'), first.room.variable('title').set('offline')]))
-    await until(() => stateOf(first) === 'local')
-    first.page.freeze(3_600_000)
-    await network.advance(20_000)
-    network.goOnline('ann')
+  it.each(everyNth(['alone', 'in company'], 2))(
+    'leaves its offline work to a new tab, which says saved: %s',
+    async (how) => {
+      const { first, enter, network, until, done, isUnsent } = await plan()
+      const ben = how === 'in company' ? await enter('ben') : undefined
+      const notes = textOf(first)
+      await done(notes.provider.loaded)
+      network.goOffline('ann')
+      notes.text.insert(0, 'offline')
+      await done(Promise.all([first.room.store.set('note', 'offline'), first.room.variable('title').set('offline')]))
+      await until(() => stateOf(first) === 'local')
+      first.page.freeze(3_600_000)
+      await network.advance(20_000)
+      network.goOnline('ann')
 
-    const second = await enter('ann')
-    expect(await second.store()).toEqual({ note: 'offline' })
-    await until(() => stateOf(second) === 'saved')
-    for (const person of [second, ben]) await person?.crash()
-    expect(await isUnsent()).toBe(false)
-    const cat = await enter('cat')
-    const [hers, title] = [textOf(cat), cat.room.variable('title')]
-    await until(() => hers.provider.synced && stateOf(cat) === 'saved')
-    expect([await cat.store(), hers.text.toString(), title.current]).toEqual([
-      { note: 'offline' },
-      'offline',
-      'offline',
-    ])
-  })
+      const second = await enter('ann')
+      expect(await second.store()).toEqual({ note: 'offline' })
+      await until(() => stateOf(second) === 'saved')
+      for (const person of [second, ben]) await person?.crash()
+      expect(await isUnsent()).toBe(false)
+      const cat = await enter('cat')
+      const [hers, title] = [textOf(cat), cat.room.variable('title')]
+      await until(() => hers.provider.synced && stateOf(cat) === 'saved')
+      expect([await cat.store(), hers.text.toString(), title.current]).toEqual([
+        { note: 'offline' },
+        'offline',
+        'offline',
+      ])
+    },
+  )
 
-  it('is not waited for if the box has all its work', async () => {
+  it.runIf(isThorough)('is not waited for if the box has all its work', async () => {
     const { first, enter, network, until } = await plan()
     const ben = await enter('ben')
     first.page.freeze(3_600_000)

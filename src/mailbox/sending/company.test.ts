@@ -51,7 +51,7 @@ describe('[X4] pages that are online together', () => {
     expect(doc.getText().toString()).toBe('Boots')
   })
 
-  it('one follower sends for a leader without a mailbox', async () => {
+  it.runIf(isThorough)('one follower sends for a leader without a mailbox', async () => {
     const { ann, storage, nextDay, network } = await together({ mailbox: undefined })
     const { put } = storage.calls
     await ann.set('city', 'Porto')
@@ -90,7 +90,7 @@ describe('[X4] pages that are online together', () => {
     expect(await (await nextDay()).store()).toEqual({ city: 'Porto', day: 'Monday' })
   })
 
-  it("the next leader replaces the last one's copy", async () => {
+  it.runIf(isThorough)("the next leader replaces the last one's copy", async () => {
     const { ann, ben, storage, done, network } = await together()
     await ann.set('city', 'Porto')
     await done(ann.room.leave())

@@ -123,7 +123,7 @@ it.each(
   await expectAllKept(4)
 })
 
-it.each(
+it.runIf(isThorough).each(
   everyNth(
     [
       ['a newcomer', 'cat', 'all'],

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import type { Room, Waiting } from '../../index.js'
 import { MailboxError, type MailboxReason } from '../error.js'
 import { planTrip, TestStorage } from '../test-trip.js'
@@ -25,11 +26,17 @@ describe('[X13] a box that refuses a room', () => {
     return { ...trip, storage }
   }
 
-  it.each([
-    ['too-large', ['put'], 'cat'],
-    ['denied', ['list', 'get', 'put'], 'ben'],
-    ['no-mailbox', ['list', 'get', 'put'], 'ben'],
-  ] as const)('as `%s` for %j gives number 1 neither to Ann nor to %s, and says why', async (reason, calls, next) => {
+  it.each(
+    everyNth(
+      [
+        ['too-large', ['put'], 'cat'],
+        ['denied', ['list', 'get', 'put'], 'ben'],
+        ['no-mailbox', ['list', 'get', 'put'], 'ben'],
+      ] as const,
+      3,
+      1,
+    ),
+  )('as `%s` for %j gives number 1 neither to Ann nor to %s, and says why', async (reason, calls, next) => {
     const { storage, enter, network, until } = await refusedAfterVisit(reason, calls)
     const ask = async (name: string) => {
       const waits: Waiting[] = []
@@ -47,10 +54,16 @@ describe('[X13] a box that refuses a room', () => {
     expect([answer, await store()]).toEqual([{ value: 1 }, { title: 'Lisbon', [`note/${next}`]: 1 }])
   })
 
-  it.each([
-    ['go on if one has read it', true, [{ value: 1 }, { value: 2 }]],
-    ['wait and say why if neither has read it, since it may have a number', false, [{}, {}]],
-  ])('two connected browsers %s', async (_how, hasRead, expected) => {
+  it.each(
+    everyNth<[string, boolean, object[]]>(
+      [
+        ['go on if one has read it', true, [{ value: 1 }, { value: 2 }]],
+        ['wait and say why if neither has read it, since it may have a number', false, [{}, {}]],
+      ],
+      2,
+      1,
+    ),
+  )('two connected browsers %s', async (_how, hasRead, expected) => {
     const calls = hasRead ? [] : ['list', 'get', 'put']
     const { enter, network } = await refusedAfterVisit('denied', calls)
     const waits: Waiting[] = []
@@ -65,7 +78,7 @@ describe('[X13] a box that refuses a room', () => {
     expect(waits.some(({ message }) => message?.includes('the proxy says no'))).toBe(!hasRead)
   })
 
-  it('lets a page shrink a room that is too large, and then answers', async () => {
+  it.runIf(isThorough)('lets a page shrink a room that is too large, and then answers', async () => {
     const { storage, enter, network, until, done } = await refusedAfterVisit('too-large', [])
     const put = storage.put.bind(storage)
     storage.put = (box, id, bytes, replaces) =>
@@ -104,12 +117,12 @@ describe('[X10] a lone page that has stood in confirm() while Ben saved', () => 
     return { ...trip, ann, view, result }
   }
 
-  it('shows his value without a call', async () => {
+  it.runIf(isThorough)('shows his value without a call', async () => {
     const { view, until } = await afterConfirm(() => {})
     expect(await until(() => view.current?.value === 7)).toBeLessThan(5_000)
   })
 
-  it.each([false, true])('gets his value (she holds a lock: %s)', async (isHolding) => {
+  it.each(everyNth([false, true], 2, 1))('gets his value (she holds a lock: %s)', async (isHolding) => {
     const { done, result } = await afterConfirm(
       ({ store }) => Promise.all([store.get('stock'), store.entries()]),
       isHolding,
@@ -117,7 +130,7 @@ describe('[X10] a lone page that has stood in confirm() while Ben saved', () => 
     expect(await done(result)).toMatchObject([{ value: 7 }, [{ value: 7 }]])
   })
 
-  it('updates his value, without a conflict', async () => {
+  it.runIf(isThorough)('updates his value, without a conflict', async () => {
     const { ann, done, result } = await afterConfirm(({ store }) => store.update<number>('stock', (n = 0) => n - 1))
     expect((await done(result)).value).toBe(6)
     await ann.saved()
@@ -267,12 +280,17 @@ describe("[X13] a lone browser's win that the box lacks", () => {
     expect([read.value?.value, valuesOf(list.value ?? [])]).toEqual(['ann', after])
   })
 
-  it.each([
-    ['a reload', 'ben'],
-    ['a reload', 'ann'],
-    ['a rejection', 'ben'],
-    ['a rejection', 'ann'],
-  ])('stays hidden offline after %s, until it is certain that %s has the seat', async (how, winner) => {
+  it.each(
+    everyNth(
+      [
+        ['a reload', 'ben'],
+        ['a reload', 'ann'],
+        ['a rejection', 'ben'],
+        ['a rejection', 'ann'],
+      ],
+      isThorough ? 1 : 4,
+    ),
+  )('stays hidden offline after %s, until it is certain that %s has the seat', async (how, winner) => {
     const { ann, network, until, done, repair, enter, visit, doubles } = await withStalledUploads(1)
     const hers = follow(take(ann.room, { whenNoQuorum: 'reject' }))
     await network.advance(300)

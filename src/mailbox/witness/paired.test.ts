@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { everyNth } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import type { JoinOptions } from '../../client/options.js'
 import { type Direct, direct } from '../../signaling/transport/direct.js'
 import { planWitnessedTrip } from '../test-trip.js'
@@ -79,31 +79,34 @@ const cases = Object.entries(stories).flatMap(([name, story], turn) =>
 )
 
 describe('[X10] pages that pair without the server', () => {
-  it.each(everyNth(cases, 3))('%s, they pair after %i ms, and decide together', async (_, delay, story) => {
-    const trip = await planPairing()
-    const { network, done, until, visit } = trip
-    const people = await story(trip)
-    const writes = people.map(({ room }, i) => room.store.set(`note/${i}`, i))
-    const seats = people.map(({ room }, i) => room.store.compareAndSet('seat', { revision: 0 }, i))
-    const outcomes = Promise.allSettled([...writes, ...seats])
-    await network.advance(delay)
-    trip.pair()
-    const settled = await done(outcomes)
-    await until(() => areTogether(people))
-    expect(settled.filter(({ status }) => status === 'rejected')).toEqual([])
-    const wins = await Promise.all(seats)
-    expect(wins.filter(Boolean)).toHaveLength(1)
-    const locks = await done(Promise.all(people.map(({ room }) => room.locks.acquire('plan', { ifAvailable: true }))))
-    await network.advance(20_000)
-    expect(locks.flatMap((lock) => lock?.state ?? [])).toEqual(['held'])
-    const all = { seat: wins.indexOf(true), ...Object.fromEntries(people.map((_, i) => [`note/${i}`, i])) }
-    for (const { store } of people) expect(await store()).toEqual(all)
+  it.each(everyNth(cases, isThorough ? 3 : cases.length, 3))(
+    '%s, they pair after %i ms, and decide together',
+    async (_, delay, story) => {
+      const trip = await planPairing()
+      const { network, done, until, visit } = trip
+      const people = await story(trip)
+      const writes = people.map(({ room }, i) => room.store.set(`note/${i}`, i))
+      const seats = people.map(({ room }, i) => room.store.compareAndSet('seat', { revision: 0 }, i))
+      const outcomes = Promise.allSettled([...writes, ...seats])
+      await network.advance(delay)
+      trip.pair()
+      const settled = await done(outcomes)
+      await until(() => areTogether(people))
+      expect(settled.filter(({ status }) => status === 'rejected')).toEqual([])
+      const wins = await Promise.all(seats)
+      expect(wins.filter(Boolean)).toHaveLength(1)
+      const locks = await done(Promise.all(people.map(({ room }) => room.locks.acquire('plan', { ifAvailable: true }))))
+      await network.advance(20_000)
+      expect(locks.flatMap((lock) => lock?.state ?? [])).toEqual(['held'])
+      const all = { seat: wins.indexOf(true), ...Object.fromEntries(people.map((_, i) => [`note/${i}`, i])) }
+      for (const { store } of people) expect(await store()).toEqual(all)
 
-    network.startServer()
-    for (const { saved } of people) await saved()
-    for (const { page } of people) page.crash()
-    expect(await visit('fay', ({ store }) => store())).toEqual(all)
-  })
+      network.startServer()
+      for (const { saved } of people) await saved()
+      for (const { page } of people) page.crash()
+      expect(await visit('fay', ({ store }) => store())).toEqual(all)
+    },
+  )
 
   it('both have gone on by recover() and hold one lock, and one holder is left', async () => {
     const trip = await planPairing()
@@ -143,20 +146,23 @@ describe('[X10] pages that pair without the server', () => {
     await until(() => ticket === 2)
   })
 
-  it('a third browser has saved work meanwhile, and the room has all writes when the server is back', async () => {
-    const trip = await planPairing()
-    const { network, done, until, enter, visit } = trip
-    await closeTogether(trip, 'ann', 'ben')
-    network.startServer()
-    await visit('cat', ({ room, set }) => done(room.counter('n').add(5)).then(() => set('cat', 1)))
-    network.stopServer()
-    const people = [await enter('ann'), await enter('ben')]
-    trip.pair()
-    await until(() => areTogether(people))
-    for (const { room } of people) await done(room.locks.request('plan', () => room.store.set(room.user, 1)))
-    network.startServer()
-    for (const { saved } of people) await saved()
-    for (const { store } of people) expect(await store()).toEqual({ ann: 1, ben: 1, cat: 1 })
-    expect(await visit('fay', ({ room }) => done(room.counter('n').get()))).toBe(5)
-  })
+  it.runIf(isThorough)(
+    'a third browser has saved work meanwhile, and the room has all writes when the server is back',
+    async () => {
+      const trip = await planPairing()
+      const { network, done, until, enter, visit } = trip
+      await closeTogether(trip, 'ann', 'ben')
+      network.startServer()
+      await visit('cat', ({ room, set }) => done(room.counter('n').add(5)).then(() => set('cat', 1)))
+      network.stopServer()
+      const people = [await enter('ann'), await enter('ben')]
+      trip.pair()
+      await until(() => areTogether(people))
+      for (const { room } of people) await done(room.locks.request('plan', () => room.store.set(room.user, 1)))
+      network.startServer()
+      for (const { saved } of people) await saved()
+      for (const { store } of people) expect(await store()).toEqual({ ann: 1, ben: 1, cat: 1 })
+      expect(await visit('fay', ({ room }) => done(room.counter('n').get()))).toBe(5)
+    },
+  )
 })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { isThorough } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import type { JoinOptions } from '../../client/options.js'
 import { Edits } from '../../client/store/edits.js'
 import type { Waiting } from '../../client/waiting.js'
@@ -55,7 +55,7 @@ describe("[X15] after the server's goodbye, tabs of several users go on", () => 
     [3, 0],
     [2, 1],
   ]
-  it.each(reloads.slice(0, isThorough ? 3 : 1))('of %i tabs, the one at %i is reloaded', async (count, at) => {
+  it.runIf(isThorough).each(reloads)('of %i tabs, the one at %i is reloaded', async (count, at) => {
     const { tabs, network, done, openTab } = await atOneDesk(['ann', 'ben', 'cat'].slice(0, count))
     const [reloaded, holder] = [tabs[at], tabs[1 - at]] as [Person, Person]
     const lock = await done(holder.room.locks.acquire('plan'))
@@ -69,11 +69,16 @@ describe("[X15] after the server's goodbye, tabs of several users go on", () => 
     expect([lock.state, await done(again.room.counter('n').add(1))]).toEqual(['held', 1])
   })
 
-  it.each([
-    ['the server has crashed', ['ann', 'ben'], false, {}],
-    ['they have one user', ['ann', 'ann'], true, {}],
-    ['the room has a second server', ['ann', 'ben'], true, { signaling: ['/signal', '/other'] }],
-  ])('they wait and say why if %s', async (_, users, saysGoodbye, options) => {
+  it.each(
+    everyNth<[string, string[], boolean, JoinOptions]>(
+      [
+        ['the server has crashed', ['ann', 'ben'], false, {}],
+        ['they have one user', ['ann', 'ann'], true, {}],
+        ['the room has a second server', ['ann', 'ben'], true, { signaling: ['/signal', '/other'] }],
+      ],
+      3,
+    ),
+  )('they wait and say why if %s', async (_, users, saysGoodbye, options) => {
     const { ann, reasons, doubles, network } = await atOneDesk(users, options)
     doubles.internet.setServer('stopped', saysGoodbye)
     await network.advance(100)
@@ -149,7 +154,7 @@ describe("[X15] after the server's goodbye, tabs of several users go on", () => 
     expect(seat.result).toBe('waits')
   })
 
-  it('they go on although a visitor has come and gone earlier', async () => {
+  it.runIf(isThorough)('they go on although a visitor has come and gone earlier', async () => {
     const { ann, network, done, enter } = await atOneDesk(['ann', 'ben'])
     const zoe = await enter('zoe')
     await done(zoe.room.leave())
@@ -160,7 +165,7 @@ describe("[X15] after the server's goodbye, tabs of several users go on", () => 
 })
 
 describe('[X10] the tabs of a browser share their draft', () => {
-  it.each(['is alone', 'has lost its majority'])(
+  it.each(everyNth(['is alone', 'has lost its majority'], 2))(
     "a field's lock keeps the other tab out in a browser that %s",
     async (how) => {
       const { ann, ben, network, done, until, enter } = await atOneDesk(['ann', 'ben'])
@@ -186,26 +191,29 @@ describe('[X10] the tabs of a browser share their draft', () => {
     },
   )
 
-  it('recover() acts for each tab, also a later one, and views are live, until signaling returns', async () => {
-    const { ann, ben, openTab, network, done, until } = await atOneDesk(['ann', 'ann'])
-    const views = [ann, ben].map(({ room }) => room.locks.observe('plan'))
-    for (const view of views) view.subscribe(() => {})
-    network.goOffline('desk')
-    await until(() => views.every(({ current }) => !current.isLive))
-    const lock = ben.room.locks.acquire('plan')
-    await network.advance(1_000)
-    await done(ann.room.recover({ acceptDataLoss: true }))
-    expect((await done(lock)).state).toBe('held')
-    await until(() => views.every(({ current }) => current.isLive && current.holder === ben.room.peerId))
-    await network.advance(15_000)
-    expect(await done(takeSeat(await openTab('ann')))).toBe(true)
-    network.goOnline('desk')
-    await ann.saved()
-    network.goOffline('desk')
-    const seats = [ann, ben].map((tab) => follow(takeSeat(tab, 'other')))
-    await network.advance(5_000)
-    expect(seats.map(({ result }) => result)).toEqual(['waits', 'waits'])
-  })
+  it.runIf(isThorough)(
+    'recover() acts for each tab, also a later one, and views are live, until signaling returns',
+    async () => {
+      const { ann, ben, openTab, network, done, until } = await atOneDesk(['ann', 'ann'])
+      const views = [ann, ben].map(({ room }) => room.locks.observe('plan'))
+      for (const view of views) view.subscribe(() => {})
+      network.goOffline('desk')
+      await until(() => views.every(({ current }) => !current.isLive))
+      const lock = ben.room.locks.acquire('plan')
+      await network.advance(1_000)
+      await done(ann.room.recover({ acceptDataLoss: true }))
+      expect((await done(lock)).state).toBe('held')
+      await until(() => views.every(({ current }) => current.isLive && current.holder === ben.room.peerId))
+      await network.advance(15_000)
+      expect(await done(takeSeat(await openTab('ann')))).toBe(true)
+      network.goOnline('desk')
+      await ann.saved()
+      network.goOffline('desk')
+      const seats = [ann, ben].map((tab) => follow(takeSeat(tab, 'other')))
+      await network.advance(5_000)
+      expect(seats.map(({ result }) => result)).toEqual(['waits', 'waits'])
+    },
+  )
 
   it('recover() does not outlast the visit of its browser', async () => {
     const { ann, openTab, network, done } = await atOneDesk(['ann'])

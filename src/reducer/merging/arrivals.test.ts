@@ -1,5 +1,6 @@
 /** A user that `online` has seated in one group keeps that seat in a merge. */
 import { expect, it } from 'vitest'
+import { isThorough } from '../../../test/thorough.js'
 import type { ReplicateOptions } from '../index.js'
 import { apart, Table } from '../test-pages.js'
 
@@ -48,7 +49,7 @@ it('a newcomer of the smaller group keeps her seat and her moves, and no user is
   }
 })
 
-it('a merge seats a newcomer with the dice of her arrival', async () => {
+it.runIf(isThorough)('a merge seats a newcomer with the dice of her arrival', async () => {
   const { table, ann, eve } = await split()
   const seat = eve.game.current['eve']
   const seated = new Promise((resolve) => ann.game.subscribe((seats) => seats['eve'] && resolve(seats['eve'])))
@@ -57,7 +58,7 @@ it('a merge seats a newcomer with the dice of her arrival', async () => {
   expect(await table.run(seated)).toEqual(seat)
 })
 
-it('a user whom the larger group has counted as gone keeps her moves', async () => {
+it.runIf(isThorough)('a user whom the larger group has counted as gone keeps her moves', async () => {
   const { table, ann, dee } = await split()
   await table.play(dee, ['score'])
   await table.meet()
@@ -65,7 +66,7 @@ it('a user whom the larger group has counted as gone keeps her moves', async () 
   expect(ann.game.current).toMatchObject({ ann: { points: 1 }, dee: { points: 1 }, eve: { points: 2 } })
 })
 
-it('a newcomer is told of her moves if reduce refuses her arrival', async () => {
+it.runIf(isThorough)('a newcomer is told of her moves if reduce refuses her arrival', async () => {
   const { table, ann, dee, eve } = await split(['ann', 'eve'])
   await table.play(dee, ['score'])
   await table.meet()

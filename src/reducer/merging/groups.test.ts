@@ -1,7 +1,7 @@
 /** `online` is the view of one group: what merges, pauses and deletions do with it. And the moment of an action. */
 
 import { describe, expect, it } from 'vitest'
-import { everyNth } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { type ReplicateOptions, replicate } from '../index.js'
 import { apart, type Player, Table } from '../test-pages.js'
 
@@ -45,6 +45,7 @@ describe('in a merge', () => {
         [1, 1],
         [2, 3],
       ],
+      isThorough ? 1 : 4,
       2,
     ),
   )('phone %i, which has played on alone, leaves the others in their round after %i rounds', async (place, rounds) => {
@@ -65,7 +66,7 @@ describe('in a merge', () => {
     }
   })
 
-  it('sleepers that answer as they wake up do not take the others back', async () => {
+  it.runIf(isThorough)('sleepers that answer as they wake up do not take the others back', async () => {
     const table = new Table(apart)
     const [ann, bob, ...sleepers] = await table.seat([...four, 'eve'], party)
     await table.network.advance(7_000)
@@ -79,7 +80,7 @@ describe('in a merge', () => {
     for (const { game } of [ann, ...sleepers]) expect(game.current.round).toBe(10)
   })
 
-  it.each(everyNth([0, 3], 2))(
+  it.runIf(isThorough).each([0, 3])(
     'three idle phones do not undo the rematch of two pages, from place %i on',
     async (place) => {
       const table = new Table(apart)
@@ -115,7 +116,7 @@ describe('a change that reduce refuses', () => {
     expect(ann.game.current.online).toEqual(['ann', 'bob', 'dee'])
   })
 
-  it.each(everyNth([4_920, 4_960, 5_000, 5_040, 5_080], 2))(
+  it.each(everyNth([4_920, 4_960, 5_000, 5_040, 5_080], isThorough ? 1 : 5, 2))(
     'also if a pause overtakes it, %i ms after a close',
     async (ms) => {
       const table = new Table()
@@ -131,7 +132,7 @@ describe('a change that reduce refuses', () => {
 })
 
 describe('after delete()', () => {
-  it.each(['runs the game', 'does not run it'])(
+  it.each(everyNth(['runs the game', 'does not run it'], 2, 1))(
     'one action has all users in their order, if the leader %s',
     async (how) => {
       const table = new Table()
@@ -160,7 +161,7 @@ describe('madeAt', () => {
     reduce: (state, name, { time, madeAt }) => ({ ...state, [name]: [time, madeAt] }),
   }
 
-  it('stays in a merge, while time does not fall', async () => {
+  it.runIf(isThorough)('stays in a merge, while time does not fall', async () => {
     const table = new Table(apart)
     const [ann, , cy] = await table.seat(['ann', 'bob', 'cy'], stamps)
     await table.play(ann, ['first'])
@@ -174,7 +175,7 @@ describe('madeAt', () => {
     expect(ann.game.current['quick']).toEqual([ann.game.current['b']?.[0], moment])
   })
 
-  it.each(['loaded', 'not loaded'])('stays through a reload of a page that had %s', async (how) => {
+  it.each(everyNth(['loaded', 'not loaded'], 2, 1))('stays through a reload of a page that had %s', async (how) => {
     const table = new Table()
     const [ann, , cy] = await table.seat(['ann', 'bob', 'cy'], stamps)
     await table.network.advance(20_000)

@@ -31,7 +31,7 @@ const cases = instants.flatMap(
     ] as const,
 )
 
-it.each(everyNth(cases, 2))(
+it.each(everyNth(cases, isThorough ? 1 : cases.length, 8))(
   'a request that is in flight at a split after %i ms gets no refusal: %s %s',
   async (ms, user, page) => {
     const table = new Table(apart)
@@ -63,7 +63,7 @@ it.each(everyNth(cases, 2))(
   },
 )
 
-it.each(everyNth(instants, 2))(
+it.runIf(isThorough).each(instants)(
   'a refusal stays if a leader that was cut off after %i ms has accepted the action',
   async (ms) => {
     const table = new Table(apart)

@@ -1,7 +1,7 @@
 /** Time that a page has shown stays used for the next visitor, who gets the room from the mailbox. */
 
 import { expect, it } from 'vitest'
-import { everyNth } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { planTrip, TestStorage } from '../../mailbox/test-trip.js'
 import { replicate } from '../index.js'
 
@@ -43,7 +43,7 @@ async function begin(browsers: readonly string[]) {
   return { trip, storage, pages, watch, timeOf }
 }
 
-it.each(everyNth([20_000, 20_500, 21_000, 21_500], 2))(
+it.each(everyNth([20_000, 20_500, 21_000, 21_500], isThorough ? 1 : 4))(
   '[X4] a page watches the clock for %i ms and closes, and no later visitor gets that time back',
   async (ms) => {
     const { pages, watch, timeOf } = await begin(['ann'])
@@ -54,26 +54,34 @@ it.each(everyNth([20_000, 20_500, 21_000, 21_500], 2))(
   },
 )
 
-it.each([
-  ['two tabs of one browser', ['ann', 'ann']],
-  ['three browsers', ['ann', 'cy', 'dee']],
-])('[X4] %s close at once, and the time stays used', async (_, browsers) => {
+it.each(
+  everyNth<[string, string[]]>(
+    [
+      ['two tabs of one browser', ['ann', 'ann']],
+      ['three browsers', ['ann', 'cy', 'dee']],
+    ],
+    2,
+  ),
+)('[X4] %s close at once, and the time stays used', async (_, browsers) => {
   const { pages, watch, timeOf } = await begin(browsers)
   const shown = await watch(25_000)
   for (const { page } of pages) page.close()
   expect(await timeOf('ben')).toBeGreaterThan(shown - lostByClose)
 })
 
-it('[X4] a running clock costs two copies a minute and is no unsaved work, and a crash loses no more time', async () => {
-  const { storage, pages, watch, timeOf } = await begin(['ann'])
-  await watch(5_000)
-  const [{ put }, unsaved] = [storage.calls, new Set<number>()]
-  for (const { room } of pages) room.unsaved.subscribe((count) => unsaved.add(count))
-  const shown = await watch(120_000)
-  expect([storage.calls.put - put, [...unsaved]]).toEqual([expect.toBeOneOf([3, 4]), [0]])
-  for (const { page } of pages) page.crash()
-  expect(await timeOf('ben')).toBeGreaterThan(shown - lostByCrash)
-})
+it.runIf(isThorough)(
+  '[X4] a running clock costs two copies a minute and is no unsaved work, and a crash loses no more time',
+  async () => {
+    const { storage, pages, watch, timeOf } = await begin(['ann'])
+    await watch(5_000)
+    const [{ put }, unsaved] = [storage.calls, new Set<number>()]
+    for (const { room } of pages) room.unsaved.subscribe((count) => unsaved.add(count))
+    const shown = await watch(120_000)
+    expect([storage.calls.put - put, [...unsaved]]).toEqual([expect.toBeOneOf([3, 4]), [0]])
+    for (const { page } of pages) page.crash()
+    expect(await timeOf('ben')).toBeGreaterThan(shown - lostByCrash)
+  },
+)
 
 it('[X4] a page that shows its own older game first has the later time together with the later state', async () => {
   const { pages, watch, trip } = await begin(['ann'])

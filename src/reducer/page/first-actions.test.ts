@@ -1,6 +1,6 @@
 /** An action that was dispatched before its page knew a game does not outlive the deletion of that game. */
 import { describe, expect, it } from 'vitest'
-import { inTurns } from '../../../test/thorough.js'
+import { everyNth, inTurns, isThorough } from '../../../test/thorough.js'
 import { type ReplicateOptions, replicate } from '../index.js'
 import { list, Table, words } from '../test-pages.js'
 
@@ -24,7 +24,7 @@ describe.each(instants)('a first action stays out of the next game if, after %i 
     for (const { message } of again.game.dropped) expect(message).toContain('deleted')
   })
 
-  it('its page closes, which had not loaded at the dispatch', async () => {
+  it.runIf(isThorough || ms > 0)('its page closes, which had not loaded at the dispatch', async () => {
     const table = new Table()
     const [ada, , cy] = await table.seat(users, list)
     await table.play(ada, ['old'])
@@ -40,7 +40,7 @@ describe.each(instants)('a first action stays out of the next game if, after %i 
     expect(ada.game.current).toEqual(['next'])
   })
 
-  it('its page loses the network, and the deleted game had the action', async () => {
+  it.runIf(isThorough || ms > 0)('its page loses the network, and the deleted game had the action', async () => {
     const table = new Table()
     const [ada, , cy] = await table.seat(users, list)
     const call = cy.game.dispatch('first').catch(() => {})
@@ -72,7 +72,7 @@ it('the saved first action of a rematch counts', async () => {
   expect(ada.game.current).toEqual(['first', 'next'])
 })
 
-it.each(['online', 'offline'])(
+it.each(everyNth(['online', 'offline'], 2, 1))(
   'a browser that began the deleted game without seeing it, and returns %s, begins the next with other dice',
   async (how) => {
     const rolls: ReplicateOptions<number[], null> = { initial: [], reduce: (all, _, { random }) => [...all, random()] }

@@ -1,7 +1,7 @@
 /** A deleted game stays deleted. */
 
 import { describe, expect, it, vi } from 'vitest'
-import { everyNth } from '../../../test/thorough.js'
+import { everyNth, isThorough } from '../../../test/thorough.js'
 import { writesOf } from '../../client/entry-peer.js'
 import { replicate } from '../index.js'
 import { apart, list, Table, words } from '../test-pages.js'
@@ -25,18 +25,21 @@ describe.each([
   ['the room', 0, 2],
   ['the group whose history ends', 2, 0],
 ] as const)('if %s has deleted the game', (_, deleting, playing) => {
-  it.each([[['rematch']], [[]]])('the other group is told of its actions, and the game is %j', async (rematch) => {
-    const { table, players } = await split()
-    await table.play(players[deleting], ['seen'])
-    await table.run(players[deleting].game.delete())
-    await table.play(players[deleting], rematch)
-    await table.play(players[playing], words(3))
-    await table.meet()
-    for (const { game, room } of players) expect([game.current, room.unmerged.current]).toEqual([rematch, []])
-    expect([players[playing].game.dropped, players[deleting].game.dropped]).toMatchObject([deleted(...words(3)), []])
-    await table.play(players[playing], ['w0'])
-    expect(players[1].game.current).toEqual([...rematch, 'w0'])
-  })
+  it.each(everyNth<[string[]]>([[['rematch']], [[]]], 2, deleting === 0 ? 1 : 0))(
+    'the other group is told of its actions, and the game is %j',
+    async (rematch) => {
+      const { table, players } = await split()
+      await table.play(players[deleting], ['seen'])
+      await table.run(players[deleting].game.delete())
+      await table.play(players[deleting], rematch)
+      await table.play(players[playing], words(3))
+      await table.meet()
+      for (const { game, room } of players) expect([game.current, room.unmerged.current]).toEqual([rematch, []])
+      expect([players[playing].game.dropped, players[deleting].game.dropped]).toMatchObject([deleted(...words(3)), []])
+      await table.play(players[playing], ['w0'])
+      expect(players[1].game.current).toEqual([...rematch, 'w0'])
+    },
+  )
 
   it('[G9] an import brings it back, and the actions of the other group count', async () => {
     const { table, players } = await split()
@@ -51,7 +54,7 @@ describe.each([
   })
 })
 
-it('the rematches of two groups become one', async () => {
+it.runIf(isThorough)('the rematches of two groups become one', async () => {
   const { table, players } = await split()
   for (const { game } of [players[0], players[2]]) await table.run(game.delete())
   await table.play(players[0], ['a', 'b'])
@@ -60,15 +63,10 @@ it('the rematches of two groups become one', async () => {
   for (const { game, room } of players) expect([game.current, room.unmerged.current]).toEqual([['a', 'b', 'c'], []])
 })
 
-it.each(
-  everyNth(
-    [
-      ['dee', 'eve'],
-      ['eve', 'dee'],
-    ],
-    2,
-  ),
-)('late browsers add nothing to a rematch, and each action is listed once: %s, then %s', async (first, second) => {
+it.runIf(isThorough).each([
+  ['dee', 'eve'],
+  ['eve', 'dee'],
+])('late browsers add nothing to a rematch, and each action is listed once: %s, then %s', async (first, second) => {
   const table = new Table(apart)
   const [ada, , , dee, eve] = await table.seat(['ada', 'ben', 'cy', 'dee', 'eve'], list)
   table.network.partition(['dee', 'eve'])
@@ -90,7 +88,7 @@ it.each(
   expect(late.room.unmerged.current).toEqual([])
 })
 
-it.each(everyNth(['ada', 'cy'], 2))(
+it.runIf(isThorough).each(['ada', 'cy'])(
   'a deleted game does not return inside another one, if %s has more pages with it',
   async (larger) => {
     const table = new Table(apart)
@@ -119,7 +117,7 @@ it.each(everyNth(['ada', 'cy'], 2))(
   },
 )
 
-it.each(everyNth([0, 60, 120, 180, 240, 300], 2))(
+it.each(everyNth([0, 60, 120, 180, 240, 300], isThorough ? 1 : 6, 2))(
   'a crash %i ms into the merge does not bring the game back',
   async (ms) => {
     const { table, players } = await split()
@@ -138,7 +136,7 @@ it.each(everyNth([0, 60, 120, 180, 240, 300], 2))(
   },
 )
 
-it('a deletion reaches the room through a page that runs only another game', async () => {
+it.runIf(isThorough)('a deletion reaches the room through a page that runs only another game', async () => {
   const table = new Table(apart)
   const [ada, , , dee, eve] = await table.seat(['ada', 'ben', 'cy', 'dee', 'eve'], list)
   table.network.partition(['dee', 'eve'])
@@ -178,7 +176,7 @@ it('a dispatch that waits for a deletion is rejected with it', async () => {
   expect(await table.run(results)).toMatchObject(Array(2).fill({ reason: { code: 'room-left' } }))
 })
 
-it('the list of deleted games is one key, whose size has a bound', async () => {
+it.runIf(isThorough)('the list of deleted games is one key, whose size has a bound', async () => {
   const table = new Table()
   const { room } = await table.open('ada', list)
   for (const name of words(100, 'a long name '.repeat(8))) {
@@ -191,21 +189,24 @@ it('the list of deleted games is one key, whose size has a bound', async () => {
   expect([text.includes('name 99'), text.includes('name 0')]).toEqual([true, false])
 })
 
-it('[G9] 40 games that a page deletes at once take one transaction each, and are all listed', async () => {
-  const table = new Table()
-  const [, { room }] = await table.seat(['ada', 'ben'], list)
-  const games = words(40).map((name) => replicate(room, name, list))
-  await table.run(Promise.all(games.map((game) => game.dispatch('move'))))
-  // A checkpoint is a transaction too.
-  await table.network.settle()
-  const transact = vi.spyOn(writesOf(room).store, 'transact')
+it.runIf(isThorough)(
+  '[G9] 40 games that a page deletes at once take one transaction each, and are all listed',
+  async () => {
+    const table = new Table()
+    const [, { room }] = await table.seat(['ada', 'ben'], list)
+    const games = words(40).map((name) => replicate(room, name, list))
+    await table.run(Promise.all(games.map((game) => game.dispatch('move'))))
+    // A checkpoint is a transaction too.
+    await table.network.settle()
+    const transact = vi.spyOn(writesOf(room).store, 'transact')
 
-  await table.run(Promise.all(games.map((game) => game.delete())))
+    await table.run(Promise.all(games.map((game) => game.delete())))
 
-  expect(transact.mock.calls.length).toBe(40)
-  expect(await table.run(room.store.entries('reducer/w'))).toEqual([])
-  expect((await table.run(readList(room.store))).deletions.map(({ name }) => name).sort()).toEqual(words(40).sort())
-})
+    expect(transact.mock.calls.length).toBe(40)
+    expect(await table.run(room.store.entries('reducer/w'))).toEqual([])
+    expect((await table.run(readList(room.store))).deletions.map(({ name }) => name).sort()).toEqual(words(40).sort())
+  },
+)
 
 it('an import does not name the list of deleted games in `skipped`', async () => {
   const table = new Table()
