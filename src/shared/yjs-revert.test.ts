@@ -67,7 +67,7 @@ function workshop(seed: string) {
 }
 
 it('takes random documents back as Yjs shows them, and the undo takes them forth again', () => {
-  for (let seed = 0; seed < (isThorough ? 1_000 : 100); seed++) {
+  for (let seed = 0; seed < (isThorough ? 1_000 : 20); seed++) {
     const { work } = workshop(`revert ${seed}`)
     const old = stateOf(work(80))
     const doc = work(40)
@@ -105,7 +105,7 @@ it('brings back a document that the room lacks, empties one that the version lac
   expect(revert(old, old)).toBeNull()
 })
 
-it('reverts 30,000 single keystrokes without running out of stack', () => {
+it.runIf(isThorough)('reverts 30,000 single keystrokes without running out of stack', () => {
   const doc = new Y.Doc()
   for (let i = 0; i < 30_000; i++) doc.getText().insert(0, String(i % 10))
   const [old, text] = [stateOf(doc), doc.getText().toString()]

@@ -1,5 +1,6 @@
 /** A newcomer waits for the room's variables, and no other browser does. */
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import type { JoinOptions, Room } from '../index.js'
 import { Table } from '../reducer/test-pages.js'
 
@@ -66,7 +67,7 @@ it('refuses an unknown choice', async () => {
   )
 })
 
-it("warns once if an early set has met the room's value, and not for a later conflict", async () => {
+it.runIf(isThorough)("warns once if an early set has met the room's value, and not for a later conflict", async () => {
   const warn = vi.fn()
   vi.stubGlobal('console', { ...console, warn })
   onTestFinished(() => void vi.unstubAllGlobals())

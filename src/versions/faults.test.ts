@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { expect, it } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import { LimitExceededError, RoomLeftError } from '../index.js'
 import { MailboxError, observeSaving } from '../mailbox/index.js'
 import { keepVersions } from './index.js'
@@ -99,34 +100,37 @@ it('a torn index loses no version', async () => {
   expect([await ben.content(), errors]).toMatchObject([good, [{ reason: 'damaged' }]])
 })
 
-it('bytes and time grow no faster than the room, and a version above the limit gets a named refusal', async () => {
-  async function measure(records: number) {
-    const storage = new LimitedStorage()
-    const { enter, done, network } = await planOffice(storage)
-    const ann = await enter('ann')
-    const keys = Array.from({ length: records }, (_, i) => `card/${String(i).padStart(4, '0')}`)
-    await done(Promise.all(keys.map((key) => ann.room.store.set(key, noise(200)))))
-    for (let i = 0; i < records; i++)
-      ann.text.insert((i * 7919) % (ann.text.length + 1), randomBytes(20).toString('hex'))
-    const [before, id] = [await ann.content(), await done(ann.versions.save())]
-    await done(Promise.all(keys.map((key) => ann.room.store.delete(key))))
-    ann.text.delete(0, ann.text.length)
-    await ann.saved()
-    const start = process.cpuUsage()
-    await ann.restore(id)
-    const cpu = process.cpuUsage(start).user
-    expect(await ann.content()).toEqual(before)
-    const bytes = (await ann.list()).find((one) => one.id === id)?.bytes ?? 0
-    storage.limits.copyBytes = bytes / 2
-    await expect(done(ann.versions.save())).rejects.toMatchObject({ name: 'MailboxError', reason: 'too-large' })
-    await network.close()
-    return { cpu, bytes }
-  }
-  const [usual, large] = [await measure(100), await measure(1_000)]
-  expect(large.bytes / usual.bytes).toBeLessThan(10.5)
-  // Twice the ratio of the rooms, since a collection of garbage may fall into either.
-  expect(large.cpu / usual.cpu).toBeLessThan(20)
-})
+it.runIf(isThorough)(
+  'bytes and time grow no faster than the room, and a version above the limit gets a named refusal',
+  async () => {
+    async function measure(records: number) {
+      const storage = new LimitedStorage()
+      const { enter, done, network } = await planOffice(storage)
+      const ann = await enter('ann')
+      const keys = Array.from({ length: records }, (_, i) => `card/${String(i).padStart(4, '0')}`)
+      await done(Promise.all(keys.map((key) => ann.room.store.set(key, noise(200)))))
+      for (let i = 0; i < records; i++)
+        ann.text.insert((i * 7919) % (ann.text.length + 1), randomBytes(20).toString('hex'))
+      const [before, id] = [await ann.content(), await done(ann.versions.save())]
+      await done(Promise.all(keys.map((key) => ann.room.store.delete(key))))
+      ann.text.delete(0, ann.text.length)
+      await ann.saved()
+      const start = process.cpuUsage()
+      await ann.restore(id)
+      const cpu = process.cpuUsage(start).user
+      expect(await ann.content()).toEqual(before)
+      const bytes = (await ann.list()).find((one) => one.id === id)?.bytes ?? 0
+      storage.limits.copyBytes = bytes / 2
+      await expect(done(ann.versions.save())).rejects.toMatchObject({ name: 'MailboxError', reason: 'too-large' })
+      await network.close()
+      return { cpu, bytes }
+    }
+    const [usual, large] = [await measure(100), await measure(1_000)]
+    expect(large.bytes / usual.bytes).toBeLessThan(10.5)
+    // Twice the ratio of the rooms, since a collection of garbage may fall into either.
+    expect(large.cpu / usual.cpu).toBeLessThan(20)
+  },
+)
 
 it('offline each call rejects at once, and the page files its work when it is back', async () => {
   const { makeMistake, network, done, errors } = await planOffice()

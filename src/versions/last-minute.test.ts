@@ -86,7 +86,7 @@ it('a pad that is emptied offline is filed when the page is back, and the empty 
   expect([texts.map((text) => text.includes('on the train')), errors]).toEqual([[false, true], []])
 })
 
-it("a laptop wakes, and files the work of a friend's short visit", async () => {
+it.runIf(isThorough)("a laptop wakes, and files the work of a friend's short visit", async () => {
   const office = await planOffice()
   const { enter, network, doubles } = office
   const laptop = await enter('laptop')
@@ -159,7 +159,7 @@ it.runIf(isThorough)(
   },
 )
 
-it('four typists upload each version once, also the one before a deletion', async () => {
+it.runIf(isThorough)('four typists upload each version once, also the one before a deletion', async () => {
   const office = await planOffice()
   const { enter, network, done, doubles } = office
   const type = (name: string) => enter(name, { every: 40_000 })

@@ -72,7 +72,7 @@ const endings = [
   { end: 'crash', ms: 20_000, hasEditor: false },
 ] as const
 
-it.each(everyNth([...endings], 4))('his tab ends by $end after $ms ms (next editor: $hasEditor)', async (story) => {
+it.each(everyNth([...endings], 5, 4))('his tab ends by $end after $ms ms (next editor: $hasEditor)', async (story) => {
   const { office, network, enter, ann, ben, id, stored, expectHisWords } = await planParagraphs()
   network.goOffline('ben')
   await type(office, ben)

@@ -1,6 +1,6 @@
 /** A restore beside other work: colleagues, queues, earlier restores, and a line that fails. */
 import { expect, it } from 'vitest'
-import { everyNth } from '../../test/thorough.js'
+import { everyNth, isThorough } from '../../test/thorough.js'
 import { editKey } from '../index.js'
 import { good, junk, minute, planOffice } from './test-office.js'
 
@@ -44,86 +44,98 @@ it('a restore is cut off and tried again, and its undo has the room before the f
   expect(await ann.content()).toEqual(junk)
 })
 
-it('a colleague types into a key during a restore on a slow line: only words in flight are missing', async () => {
-  const { makeMistake, enter, network, done, doubles } = await planOffice()
-  const { ann, id } = await makeMistake()
-  const ben = await enter('ben')
-  await ben.set('day', '')
-  doubles.mailbox.delay = () => 700
-  const restored = ann.versions.restore(id)
-  const words: string[] = []
-  for (let text = ''; !text.startsWith('Monday'); await network.advance(500)) {
-    words.push(`<${words.length}>`)
-    text = (await done(ben.room.store.update<string>('day', (text = '') => text + words.at(-1)))).value
-  }
-  const replaced = Buffer.from(await done(ann.versions.export(await done(restored)))).toString('latin1')
-  const present = String((await ann.store())['day'])
-  expect(words.length).toBeGreaterThan(10)
-  expect(words.filter((word) => !(replaced + present).includes(word)).length).toBeLessThanOrEqual(1)
-  expect((await ann.list()).filter(({ label }) => label)).toHaveLength(1)
-})
+it.runIf(isThorough)(
+  'a colleague types into a key during a restore on a slow line: only words in flight are missing',
+  async () => {
+    const { makeMistake, enter, network, done, doubles } = await planOffice()
+    const { ann, id } = await makeMistake()
+    const ben = await enter('ben')
+    await ben.set('day', '')
+    doubles.mailbox.delay = () => 700
+    const restored = ann.versions.restore(id)
+    const words: string[] = []
+    for (let text = ''; !text.startsWith('Monday'); await network.advance(500)) {
+      words.push(`<${words.length}>`)
+      text = (await done(ben.room.store.update<string>('day', (text = '') => text + words.at(-1)))).value
+    }
+    const replaced = Buffer.from(await done(ann.versions.export(await done(restored)))).toString('latin1')
+    const present = String((await ann.store())['day'])
+    expect(words.length).toBeGreaterThan(10)
+    expect(words.filter((word) => !(replaced + present).includes(word)).length).toBeLessThanOrEqual(1)
+    expect((await ann.list()).filter(({ label }) => label)).toHaveLength(1)
+  },
+)
 
 /** Ms from the end of the restore's upload to the booking. From about 1,200 on it falls between the export and the writes. */
 const instants = Array.from({ length: 21 }, (_, i) => i * 100)
 
-it.each(everyNth(instants, 5, 0))('a colleague books %i ms into a restore, and no slot is double', async (ms) => {
-  const { enter, network, done, doubles, until } = await planOffice('/signal', 'versions', 100)
-  const [ben, ann] = [await enter('ben'), await enter('ann')]
-  const [hers, his] = [ann.room.calendar('court/'), ben.room.calendar('court/')]
-  const first = await done(hers.book({ start: 9, end: 10 }))
-  const id = await done(ann.versions.save())
-  await done(hers.cancel(first.key))
-  const box = [...doubles.mailbox.boxes.values()].at(-1) as Map<string, Uint8Array>
-  const { size } = box
-  const restored = ann.versions.restore(id)
-  await until(() => box.size > size)
-  await network.advance(ms)
-  const booked = await done(his.book({ start: 9, end: 10 }).catch(() => undefined))
-  await done(restored)
-  expect((await done(his.list())).map(({ key }) => key)).toEqual([first.key])
-  const all = await done(Promise.all((await ann.list()).map(({ id }) => ann.versions.export(id))))
-  expect(Buffer.concat(all).includes(booked?.key ?? first.key)).toBe(true)
-})
+it.each(isThorough ? everyNth(instants, 5, 0) : [1_500])(
+  'a colleague books %i ms into a restore, and no slot is double',
+  async (ms) => {
+    const { enter, network, done, doubles, until } = await planOffice('/signal', 'versions', 100)
+    const [ben, ann] = [await enter('ben'), await enter('ann')]
+    const [hers, his] = [ann.room.calendar('court/'), ben.room.calendar('court/')]
+    const first = await done(hers.book({ start: 9, end: 10 }))
+    const id = await done(ann.versions.save())
+    await done(hers.cancel(first.key))
+    const box = [...doubles.mailbox.boxes.values()].at(-1) as Map<string, Uint8Array>
+    const { size } = box
+    const restored = ann.versions.restore(id)
+    await until(() => box.size > size)
+    await network.advance(ms)
+    const booked = await done(his.book({ start: 9, end: 10 }).catch(() => undefined))
+    await done(restored)
+    expect((await done(his.list())).map(({ key }) => key)).toEqual([first.key])
+    const all = await done(Promise.all((await ann.list()).map(({ id }) => ann.versions.export(id))))
+    expect(Buffer.concat(all).includes(booked?.key ?? first.key)).toBe(true)
+  },
+)
 
-it('a colleague books without a pause, so the restore says why it gives up, and a second try works', async () => {
-  const { enter, done } = await planOffice('/signal', 'versions', 100)
-  const [ben, ann] = [await enter('ben'), await enter('ann')]
-  const [hers, his] = [ann.room.calendar('court/'), ben.room.calendar('court/')]
-  const first = await done(hers.book({ start: 9, end: 10 }))
-  const id = await done(ann.versions.save())
-  await done(hers.cancel(first.key))
-  let failure: unknown
-  ann.versions.restore(id).catch((error) => {
-    failure = error
-  })
-  for (let start = 10; !failure && start < 500; start++) await done(his.book({ start, end: start + 1 }))
-  expect(failure).toMatchObject({
-    code: 'update-refused',
-    retryable: true,
-    message: expect.stringContaining('keep booking'),
-  })
-  await ann.restore(id)
-  expect((await done(his.list())).map(({ key }) => key)).toEqual([first.key])
-})
+it.runIf(isThorough)(
+  'a colleague books without a pause, so the restore says why it gives up, and a second try works',
+  async () => {
+    const { enter, done } = await planOffice('/signal', 'versions', 100)
+    const [ben, ann] = [await enter('ben'), await enter('ann')]
+    const [hers, his] = [ann.room.calendar('court/'), ben.room.calendar('court/')]
+    const first = await done(hers.book({ start: 9, end: 10 }))
+    const id = await done(ann.versions.save())
+    await done(hers.cancel(first.key))
+    let failure: unknown
+    ann.versions.restore(id).catch((error) => {
+      failure = error
+    })
+    for (let start = 10; !failure && start < 500; start++) await done(his.book({ start, end: start + 1 }))
+    expect(failure).toMatchObject({
+      code: 'update-refused',
+      retryable: true,
+      message: expect.stringContaining('keep booking'),
+    })
+    await ann.restore(id)
+    expect((await done(his.list())).map(({ key }) => key)).toEqual([first.key])
+  },
+)
 
-it.each([false, true])("a holder's edit ends as lost, and the undo has his text (resume: %s)", async (resume) => {
-  const { makeMistake, enter, done, until } = await planOffice()
-  const { ann, id } = await makeMistake()
-  await ann.set('place', 'Rome')
-  const ben = await enter('ben')
-  const [edit, other] = [editKey<string>(ben.room.store, 'day', { resume }), editKey(ben.room.store, 'place')]
-  edit.update(() => 'His text')
-  await until(() => edit.state === 'held' && other.state === 'held' && ben.room.unsaved.current === 0)
-  const replaced = await ann.restore(id)
-  expect([edit.state, other.state, await ben.store()]).toEqual(['lost', 'held', good.keys])
-  expect(edit.error).toMatchObject({ name: 'LockLostError', reason: 'stolen' })
-  // The release follows the restored variables.
-  const lock = ann.room.locks.observe('comity:restore')
-  await until(() => lock.isLoaded && lock.current.holder === null, 1_000)
-  expect((await done(ann.room.locks.query())).held.map(({ name }) => name)).toEqual(['place'])
-  await ann.restore(replaced)
-  expect(await ben.store()).toMatchObject({ day: 'His text' })
-})
+it.each(everyNth([false, true], 2, 1))(
+  "a holder's edit ends as lost, and the undo has his text (resume: %s)",
+  async (resume) => {
+    const { makeMistake, enter, done, until } = await planOffice()
+    const { ann, id } = await makeMistake()
+    await ann.set('place', 'Rome')
+    const ben = await enter('ben')
+    const [edit, other] = [editKey<string>(ben.room.store, 'day', { resume }), editKey(ben.room.store, 'place')]
+    edit.update(() => 'His text')
+    await until(() => edit.state === 'held' && other.state === 'held' && ben.room.unsaved.current === 0)
+    const replaced = await ann.restore(id)
+    expect([edit.state, other.state, await ben.store()]).toEqual(['lost', 'held', good.keys])
+    expect(edit.error).toMatchObject({ name: 'LockLostError', reason: 'stolen' })
+    // The release follows the restored variables.
+    const lock = ann.room.locks.observe('comity:restore')
+    await until(() => lock.isLoaded && lock.current.holder === null, 1_000)
+    expect((await done(ann.room.locks.query())).held.map(({ name }) => name)).toEqual(['place'])
+    await ann.restore(replaced)
+    expect(await ben.store()).toMatchObject({ day: 'His text' })
+  },
+)
 
 it('each word of a holder who types through a restore is in the undo or in his draft', async () => {
   const { makeMistake, enter, done, network } = await planOffice('/signal', 'versions', 50)

@@ -97,7 +97,7 @@ it('[U5] more guests than a server has seats all get in, since a direct link fre
   await expect.poll(() => server.metrics().peers, patiently).toBeLessThanOrEqual(3)
 })
 
-it('[U5] guests that wait for a member leave it a seat at the server', async () => {
+it.runIf(isThorough)('[U5] guests that wait for a member leave it a seat at the server', async () => {
   const server = await startServer({ limits: { peersPerRoom: 32 } })
   const { guests, start } = await serve(await createSecret('hall'), { signaling: server.url, webrtc: false })
   const ticket = await guests.invite()

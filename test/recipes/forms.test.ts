@@ -9,6 +9,7 @@ import { bind } from '../../src/forms/index.js'
 import type { Room } from '../../src/index.js'
 import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
 import { render } from '../../src/react/test-render.js'
+import { everyNth } from '../thorough.js'
 import { codeIn, tableOf } from './blocks.js'
 import { formPage, typeInto } from './form-page.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
@@ -61,22 +62,25 @@ it('a section has one editor at a time, who alone can remove it, and keeps its f
   expect([ann.texts(), ben.texts(), ann.listed()]).toEqual([[''], [''], []])
 })
 
-it.each([500, 13_000])('both texts stay if a person types %i ms after the editor has locked his phone', async (ms) => {
-  const { ann, ben, network, until } = await openNotes()
-  typeInto(ben.fields()[0], 'Budget')
-  await until(() => ann.texts()[0] === 'Budget')
-  ben.tab.freeze(16_000)
-  await network.advance(ms)
-  const waited = await until(() => !ann.fields()[0]?.readOnly)
-  typeInto(ann.fields()[0], 'Minutes')
-  await network.advance(16_000 - ms - waited)
-  const more = ' for the new hall, and its roof'
-  typeInto(ben.fields()[0], ben.texts()[0] + more)
-  await network.advance(30_000)
-  const listed = [...ann.listed(), ...ben.listed()].map((record) => (record as { text: string }).text)
-  expect([...ann.texts(), ...listed].sort()).toEqual([`Budget${more}`, 'Minutes'])
-  expect(ben.texts()).toEqual(ann.texts())
-})
+it.each(everyNth([500, 13_000], 2))(
+  'both texts stay if a person types %i ms after the editor has locked his phone',
+  async (ms) => {
+    const { ann, ben, network, until } = await openNotes()
+    typeInto(ben.fields()[0], 'Budget')
+    await until(() => ann.texts()[0] === 'Budget')
+    ben.tab.freeze(16_000)
+    await network.advance(ms)
+    const waited = await until(() => !ann.fields()[0]?.readOnly)
+    typeInto(ann.fields()[0], 'Minutes')
+    await network.advance(16_000 - ms - waited)
+    const more = ' for the new hall, and its roof'
+    typeInto(ben.fields()[0], ben.texts()[0] + more)
+    await network.advance(30_000)
+    const listed = [...ann.listed(), ...ben.listed()].map((record) => (record as { text: string }).text)
+    expect([...ann.texts(), ...listed].sort()).toEqual([`Budget${more}`, 'Minutes'])
+    expect(ben.texts()).toEqual(ann.texts())
+  },
+)
 
 it('a removed section stays removed, and its offline editor is offered the whole of it', async () => {
   const { ann, ben, network, until } = await openNotes()

@@ -2,6 +2,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { RoomQueue } from '../../src/client/queue.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { scopeOf } from '../simulation/users/user-tools.js'
+import { isThorough } from '../thorough.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
 const manual = 'docs/guide/queues.md'
@@ -22,7 +23,7 @@ describe.each([
   ['work()', blockOf(manual, 'queue.work('), undefined],
   ['a loop of take()', ownLoop, expect.objectContaining({ name: 'RoomLeftError' })],
 ])('%s', (name, block, end) => {
-  it('finishes all tasks through an outage of 3 s', async () => {
+  it.runIf(isThorough || block !== ownLoop)('finishes all tasks through an outage of 3 s', async () => {
     const { story, a, b, c } = await threeTabs(`outage ${name}`)
     const until = story.now + 3_000
     const analyse = (url: string) => (story.now < until ? Promise.reject(failure) : url)
@@ -51,7 +52,7 @@ describe.each([
   })
 })
 
-it('a handle with five take() calls uses no try when it leaves and its peer lingers', async () => {
+it.runIf(isThorough)('a handle with five take() calls uses no try when it leaves and its peer lingers', async () => {
   const { story, a, b } = await threeTabs('five takes')
   const scope = scopeOf(a.page)
   const takes = [1, 2, 3, 4, 5].map(() => new RoomQueue(scope, 'jobs/').take())
@@ -60,7 +61,7 @@ it('a handle with five take() calls uses no try when it leaves and its peer ling
   expect(await story.settle(jobs(b).take())).toMatchObject({ tries: 1 })
 })
 
-it('five pages that crash together use one try', async () => {
+it.runIf(isThorough)('five pages that crash together use one try', async () => {
   const story = new RecipeStory('five crashes')
   const [last, ...workers] = (await story.open(6)) as [SimTab, ...SimTab[]]
   for (const tab of workers) story.start(tab, ownLoop, { analyse: forEver })
@@ -70,7 +71,7 @@ it('five pages that crash together use one try', async () => {
   expect(await story.settle(jobs(last).take(), 30_000)).toMatchObject({ tries: 2 })
 })
 
-it('a page that fails every task dead-letters none while a slow page works', async () => {
+it.runIf(isThorough)('a page that fails every task dead-letters none while a slow page works', async () => {
   const { story, a, b, c } = await threeTabs('broken page')
   story.start(a, ownLoop, { analyse: failing() })
   story.start(b, ownLoop, { analyse: (url: string) => b.page.thread.sleep(1_500).then(() => url) })

@@ -52,7 +52,7 @@ async function table(seed: string, order?: string[]) {
 const all = { ann: 1, ben: 2, cy: 3 }
 
 describe('in the sample "Let everyone who is here vote"', () => {
-  it('Ann votes, Cy reloads and votes before Ben does, and the round counts all three', async () => {
+  it.runIf(isThorough)('Ann votes, Cy reloads and votes before Ben does, and the round counts all three', async () => {
     const { story, tabs, ann, ben } = await table('story')
     ann.vote(1)
     await story.pass(500)
@@ -67,24 +67,27 @@ describe('in the sample "Let everyone who is here vote"', () => {
     expect([ann.cards(), cy.cards(), call.value]).toEqual([all, all, expect.objectContaining({ phase: 1 })])
   })
 
-  it('a vote stays through two reloads and a long wait, and a second one does not change it', async () => {
-    const { story, tabs, ann, ben, cy } = await table('twice')
-    ann.vote(1)
-    let again = cy
-    cy.vote(3)
-    for (let reloads = 0; reloads < 2; reloads++) {
+  it.runIf(isThorough)(
+    'a vote stays through two reloads and a long wait, and a second one does not change it',
+    async () => {
+      const { story, tabs, ann, ben, cy } = await table('twice')
+      ann.vote(1)
+      let again = cy
+      cy.vote(3)
+      for (let reloads = 0; reloads < 2; reloads++) {
+        await story.pass(2 * keptFor)
+        tabs.cy.reload()
+        again = await sit(story, tabs.cy)
+      }
       await story.pass(2 * keptFor)
-      tabs.cy.reload()
-      again = await sit(story, tabs.cy)
-    }
-    await story.pass(2 * keptFor)
-    expect(again.canVote()).toBe(false)
-    again.vote(8)
-    await story.pass(500)
-    ben.vote(2)
-    await story.pass(500)
-    expect([again.cards(), again.canVote()]).toEqual([all, true])
-  })
+      expect(again.canVote()).toBe(false)
+      again.vote(8)
+      await story.pass(500)
+      ben.vote(2)
+      await story.pass(500)
+      expect([again.cards(), again.canVote()]).toEqual([all, true])
+    },
+  )
 
   // Each moment is relative to Cy's vote, ms. Null: Cy reloads without a vote.
   const moments = isThorough ? [null, 0, 1, 2, 3, 4, 6, 8, 12, 16, 24, 50, 200] : [null, 0, 4, 200]
@@ -94,7 +97,7 @@ describe('in the sample "Let everyone who is here vote"', () => {
     ),
   )
 
-  it.each(everyNth(cases, isThorough ? 7 : 5))(
+  it.each(isThorough ? everyNth(cases, 7) : everyNth(cases, 12, 5))(
     'the round counts Cy once, and the next one waits for all: %j',
     async (one) => {
       const order = one.leads ? ['cy', 'ann', 'ben'] : undefined
@@ -151,7 +154,7 @@ describe('in the sample "Let everyone who is here vote"', () => {
     },
   )
 
-  it('the round goes on at once without a user who leaves the room', async () => {
+  it.runIf(isThorough)('the round goes on at once without a user who leaves the room', async () => {
     const { story, tabs, ann, ben, cy } = await table('leave')
     cy.vote(3)
     await story.pass(500)
@@ -177,7 +180,7 @@ describe('a barrier of users without parties', () => {
     return { story, ann, cy }
   }
 
-  it('counts the move of a player who has reloaded and only looks on', async () => {
+  it.runIf(isThorough)('counts the move of a player who has reloaded and only looks on', async () => {
     const { story, ann } = await afterReload('looks on')
     const { values } = await story.settle(turnOf(ann).wait({ value: 'paper' }), keptFor + 1_000)
     expect(Object.fromEntries(values)).toEqual({ cy: 'rock', ann: 'paper' })
@@ -192,56 +195,62 @@ describe('a barrier of users without parties', () => {
     expect([verdict.values.get('cy'), other.value]).toEqual(['rock', verdict])
   })
 
-  it('counts a kept move at the time-out', async () => {
+  it.runIf(isThorough)('counts a kept move at the time-out', async () => {
     const { story, ann } = await afterReload('time-out', { timeout: 5_000 })
     expect((await story.settle(turnOf(ann, { timeout: 5_000 }).wait(), 5_000)).arrived).toEqual(['cy', 'ann'])
   })
 
-  it('takes the new options of a page that has reloaded', async () => {
+  it.runIf(isThorough)('takes the new options of a page that has reloaded', async () => {
     const { story, cy } = await afterReload('new options')
     const verdict = await story.settle(turnOf(cy, { parties: 1 }).wait({ value: 'well' }), 1_000)
     expect(verdict.values.get('cy')).toBe('well')
   })
 })
 
-it.each([false, true])('a pipeline of users keeps the stage of a party that reloads; arrived: %s', async (arrived) => {
-  const { story, ann, ben, cy } = await people('pipeline')
-  const join = (tab: SimTab) =>
-    story.settle(
-      tab.page.room
-        .pipeline<'draw' | 'guess', number>('game', ['draw', 'guess'], { parties: 2, count: 'users' })
-        .join(),
-    )
-  const [first, second, third] = [await join(ann), await join(ben), await join(cy)]
-  const passed = story.watch(first.arrive({ value: 1 }))
-  if (arrived) story.watch(third.arrive({ value: 3 }))
-  await story.pass(500)
-  cy.reload()
-  const back = await join(cy)
-  expect(back.stage).toBe('draw')
-  story.watch(back.arrive({ value: arrived ? 8 : 3 }))
-  await story.pass(500)
-  await story.settle(second.arrive({ value: 2 }))
-  await story.pass(500)
-  expect([Object.fromEntries(passed.value?.values ?? []), back.stage]).toEqual([all, 'guess'])
-})
+it.each(everyNth([false, true], 2, 1))(
+  'a pipeline of users keeps the stage of a party that reloads; arrived: %s',
+  async (arrived) => {
+    const { story, ann, ben, cy } = await people('pipeline')
+    const join = (tab: SimTab) =>
+      story.settle(
+        tab.page.room
+          .pipeline<'draw' | 'guess', number>('game', ['draw', 'guess'], { parties: 2, count: 'users' })
+          .join(),
+      )
+    const [first, second, third] = [await join(ann), await join(ben), await join(cy)]
+    const passed = story.watch(first.arrive({ value: 1 }))
+    if (arrived) story.watch(third.arrive({ value: 3 }))
+    await story.pass(500)
+    cy.reload()
+    const back = await join(cy)
+    expect(back.stage).toBe('draw')
+    story.watch(back.arrive({ value: arrived ? 8 : 3 }))
+    await story.pass(500)
+    await story.settle(second.arrive({ value: 2 }))
+    await story.pass(500)
+    expect([Object.fromEntries(passed.value?.values ?? []), back.stage]).toEqual([all, 'guess'])
+  },
+)
 
-it.each([0, 500])('a ballot of users counts a voter that reloads %i ms after the proposal', async (moment) => {
-  const { story, ann, ben, cy } = await people(`ballot ${moment}`)
-  const respond = (tab: SimTab, after: number) =>
-    story.settle(
-      tab.page.room.ballots.respond('undo', async () => {
-        await tab.page.thread.sleep(after)
-        return { vote: 'accept' }
-      }),
-    )
-  await respond(ann, 0)
-  await respond(ben, 5_000)
-  await respond(cy, 0)
-  const verdict = ann.page.room.ballots.propose('undo', 1, { accept: 1, count: 'users' })
-  await story.pass(moment)
-  cy.reload()
-  await respond(cy, 0)
-  const { outcome, votes } = await story.settle(verdict)
-  expect([outcome, votes.map(({ user }) => user).sort()]).toEqual(['accepted', ['ann', 'ben', 'cy']])
-})
+it.each(everyNth([0, 500], 2))(
+  'a ballot of users counts a voter that reloads %i ms after the proposal',
+  async (moment) => {
+    const { story, ann, ben, cy } = await people(`ballot ${moment}`)
+    const respond = (tab: SimTab, after: number) =>
+      story.settle(
+        tab.page.room.ballots.respond('undo', async () => {
+          await tab.page.thread.sleep(after)
+          return { vote: 'accept' }
+        }),
+      )
+    await respond(ann, 0)
+    await respond(ben, 5_000)
+    await respond(cy, 0)
+    const verdict = ann.page.room.ballots.propose('undo', 1, { accept: 1, count: 'users' })
+    await story.pass(moment)
+    cy.reload()
+    await respond(cy, 0)
+    const { outcome, votes } = await story.settle(verdict)
+    expect([outcome, votes.map(({ user }) => user).sort()]).toEqual(['accepted', ['ann', 'ben', 'cy']])
+  },
+)

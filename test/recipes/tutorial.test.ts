@@ -1,6 +1,7 @@
 /** The tutorial's app after its fourth step. `test/package/tutorial.ts` follows all steps in Chromium. */
 import { expect, it } from 'vitest'
 import { planWitnessedTrip } from '../../src/mailbox/test-trip.js'
+import { isThorough } from '../thorough.js'
 import { formPage, typeInto } from './form-page.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
@@ -25,25 +26,28 @@ async function planMeeting() {
   return { ...trip, open, ann, ben }
 }
 
-it('a double click asks for the microphone once, and a speaker who has lost it can ask again', async () => {
-  const { ann, ben, network, until } = await planMeeting()
-  for (const _ of [1, 2]) ann.speak.click()
-  await ben.shows('Ann speaks')
-  ben.speak.click()
-  await network.advance(1_000)
-  expect([ann.speak.textContent, ben.speak.textContent]).toEqual(['Done', 'Waiting'])
-  ann.speak.click()
-  await ann.shows('Ben speaks')
-  await until(() => ben.speak.textContent === 'Done')
-  network.goOffline('Ben')
-  await until(() => ben.speak.textContent === 'Speak')
-  await ann.shows('No speaker')
-  network.goOnline('Ben')
-  ben.speak.click()
-  await ann.shows('Ben speaks')
-})
+it.runIf(isThorough)(
+  'a double click asks for the microphone once, and a speaker who has lost it can ask again',
+  async () => {
+    const { ann, ben, network, until } = await planMeeting()
+    for (const _ of [1, 2]) ann.speak.click()
+    await ben.shows('Ann speaks')
+    ben.speak.click()
+    await network.advance(1_000)
+    expect([ann.speak.textContent, ben.speak.textContent]).toEqual(['Done', 'Waiting'])
+    ann.speak.click()
+    await ann.shows('Ben speaks')
+    await until(() => ben.speak.textContent === 'Done')
+    network.goOffline('Ben')
+    await until(() => ben.speak.textContent === 'Speak')
+    await ann.shows('No speaker')
+    network.goOnline('Ben')
+    ben.speak.click()
+    await ann.shows('Ben speaks')
+  },
+)
 
-it('the ready check counts a person once, also after her tab has closed', async () => {
+it.runIf(isThorough)('the ready check counts a person once, also after her tab has closed', async () => {
   const { ann, ben, open, network } = await planMeeting()
   for (const { ready } of [ann, await open('Ann')]) ready.click()
   await ben.shows('1 of 2 are ready')

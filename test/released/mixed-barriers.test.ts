@@ -5,6 +5,7 @@ import { IncompatiblePeerError } from '../../src/client/errors.js'
 import type { BarrierOptions, Room } from '../../src/index.js'
 import { Trace } from '../../src/simulation/doubles/trace.js'
 import { World } from '../../src/simulation/doubles/world.js'
+import { everyNth } from '../thorough.js'
 import { isInHistory, previousRelease } from './builds.js'
 import { loadPeerCode, MixedRoom, today } from './mixed-room.js'
 
@@ -37,10 +38,12 @@ async function planRoom(options: Partial<BarrierOptions>) {
 }
 
 describe.runIf(isInHistory(previousRelease))(`[F5][S19] a page of ${previousRelease}`, () => {
-  it.each([
+  const barriers = [
     ['join', {}],
     ['openRoom', { count: 'users', lasting: true }],
-  ] as const)('plays with a page of `%s` at a barrier with %o', async (opens, options) => {
+  ] as const
+
+  it.each(everyNth(barriers, 2, 1))('plays with a page of `%s` at a barrier with %o', async (opens, options) => {
     const { open, play } = await planRoom(options)
     const [old, ann] = [await open('old', 'old'), await open('ann', opens)]
     expect([await play(old, ann), await play(ann, old)]).toEqual([
@@ -49,15 +52,18 @@ describe.runIf(isInHistory(previousRelease))(`[F5][S19] a page of ${previousRele
     ])
   })
 
-  it.each(['old', 'join'] as const)('plays and votes in a room whose leader is the page of `%s`', async (leads) => {
-    const { open, play, settle } = await planRoom({})
-    const [ann, ben] = [await open('ann', leads), await open('ben', leads === 'old' ? 'join' : 'old')]
-    for (const { ballots } of [ann, ben]) await settle(ballots.respond('', () => ({ vote: 'accept' })))
-    for (const { ballots } of [ben, ann])
-      expect(await settle(ballots.propose('k', 1))).toMatchObject({ outcome: 'accepted', votes: { length: 2 } })
-    expect(await play(ann, ben)).toEqual([1, 1])
-    expect(await settle(ann.metrics())).toMatchObject({ role: 'leader', machineVersion: 10 })
-  })
+  it.each(everyNth(['old', 'join'] as const, 2))(
+    'plays and votes in a room whose leader is the page of `%s`',
+    async (leads) => {
+      const { open, play, settle } = await planRoom({})
+      const [ann, ben] = [await open('ann', leads), await open('ben', leads === 'old' ? 'join' : 'old')]
+      for (const { ballots } of [ann, ben]) await settle(ballots.respond('', () => ({ vote: 'accept' })))
+      for (const { ballots } of [ben, ann])
+        expect(await settle(ballots.propose('k', 1))).toMatchObject({ outcome: 'accepted', votes: { length: 2 } })
+      expect(await play(ann, ben)).toEqual([1, 1])
+      expect(await settle(ann.metrics())).toMatchObject({ role: 'leader', machineVersion: 10 })
+    },
+  )
 
   it.each(['old', 'join'] as const)('keeps a barrier from being deleted, if the page of `%s` leads', async (leads) => {
     const { open, play, settle } = await planRoom({})

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { Room } from '../../src/index.js'
 import { baseVersion } from '../../src/machine/version.js'
 import { World } from '../../src/simulation/doubles/world.js'
+import { isThorough } from '../thorough.js'
 import { isInHistory, oldestLive, previousRelease, type Release, releaseNames } from './builds.js'
 import { loadPeerCode, MixedRoom, type PeerCode, today } from './mixed-room.js'
 
@@ -57,18 +58,24 @@ describe.runIf(isInHistory(newestRefused))('[F5]', () => {
     expect(await count(await open(live, 'cat'))).toBe(4)
   })
 
-  it(`a page works in a room that ${previousRelease} leads, although it refuses a member of ${newestRefused}`, async () => {
-    const { world, open, count } = planRoom()
-    const rooms = [await open(live, 'ann'), await open(refused, 'ben'), await open(today, 'cat')]
-    await world.run(30_000)
-    for (const [i, room] of rooms.entries()) expect(await count(room)).toBe(i + 1)
-  })
+  it.runIf(isThorough)(
+    `a page works in a room that ${previousRelease} leads, although it refuses a member of ${newestRefused}`,
+    async () => {
+      const { world, open, count } = planRoom()
+      const rooms = [await open(live, 'ann'), await open(refused, 'ben'), await open(today, 'cat')]
+      await world.run(30_000)
+      for (const [i, room] of rooms.entries()) expect(await count(room)).toBe(i + 1)
+    },
+  )
 
-  it(`a page fails in a room that ${newestRefused} leads, also beside a member of ${previousRelease}`, async () => {
-    const { open, count } = planRoom()
-    await open(refused, 'ann')
-    const member = await open(live, 'ben')
-    await expect(open(today, 'cat')).rejects.toMatchObject(incompatible)
-    expect(await count(member)).toBe(1)
-  })
+  it.runIf(isThorough)(
+    `a page fails in a room that ${newestRefused} leads, also beside a member of ${previousRelease}`,
+    async () => {
+      const { open, count } = planRoom()
+      await open(refused, 'ann')
+      const member = await open(live, 'ben')
+      await expect(open(today, 'cat')).rejects.toMatchObject(incompatible)
+      expect(await count(member)).toBe(1)
+    },
+  )
 })

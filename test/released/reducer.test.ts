@@ -9,6 +9,7 @@ import { type Replicated, replicate } from '../../src/reducer/index.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
 import type { TestNetwork } from '../../src/testing/index.js'
 import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { isInHistory } from './builds.js'
 import { loadReleasedReducer } from './reducer.js'
 import { type GameFacts, type Move, roomName, rules, spell, type Table } from './stored-games.js'
@@ -44,9 +45,12 @@ async function rollOnce({ game, errors }: Opened, user: string): Promise<void> {
   expect(errors).toEqual([])
 }
 
-describe.each(['0.4.0', '0.5.0', '0.6.0', '0.7.0'])('a game that release %s has stored', (release) => {
+const releases = ['0.4.0', '0.5.0', '0.6.0', '0.7.0']
+
+describe.each(releases)('a game that release %s has stored', (release) => {
   const read = (name: string): Buffer => readFileSync(new URL(`reducer-${release}/${name}`, import.meta.url))
   const games = JSON.parse(read('facts.json').toString()) as readonly GameFacts[]
+  const exported = everyNth(games, 3, releases.indexOf(release)).map(({ name }) => name)
 
   describe.each(games)('$name', ({ name, state }) => {
     it('opens from a directory with the same state, takes an action, and opens again', async () => {
@@ -67,21 +71,24 @@ describe.each(['0.4.0', '0.5.0', '0.6.0', '0.7.0'])('a game that release %s has 
       await rollOnce(next, 'eve')
     })
 
-    it('opens from an export with the same state, takes an action, and a newcomer agrees', async () => {
-      const network = startNetwork()
-      const room = await network.page().join(roomName, { user: 'max' })
-      expect((await room.import(gunzipSync(read('export.bin.gz')))).skipped).toEqual([])
-      const first = await open(room, name)
-      expect(spell(first.game.confirmed)).toEqual(state)
-      await rollOnce(first, 'max')
-      const newcomer = await open(await network.page().join(roomName, { user: 'eve' }), name)
-      await network.settle()
-      expect(spell(newcomer.game.confirmed)).toEqual(spell(first.game.confirmed))
-      await rollOnce(newcomer, 'eve')
-      await network.settle()
-      expect(spell(first.game.confirmed)).toEqual(spell(newcomer.game.confirmed))
-      expect(first.errors).toEqual([])
-    })
+    it.runIf(exported.includes(name))(
+      'opens from an export with the same state, takes an action, and a newcomer agrees',
+      async () => {
+        const network = startNetwork()
+        const room = await network.page().join(roomName, { user: 'max' })
+        expect((await room.import(gunzipSync(read('export.bin.gz')))).skipped).toEqual([])
+        const first = await open(room, name)
+        expect(spell(first.game.confirmed)).toEqual(state)
+        await rollOnce(first, 'max')
+        const newcomer = await open(await network.page().join(roomName, { user: 'eve' }), name)
+        await network.settle()
+        expect(spell(newcomer.game.confirmed)).toEqual(spell(first.game.confirmed))
+        await rollOnce(newcomer, 'eve')
+        await network.settle()
+        expect(spell(first.game.confirmed)).toEqual(spell(newcomer.game.confirmed))
+        expect(first.errors).toEqual([])
+      },
+    )
   })
 })
 
@@ -91,26 +98,29 @@ describe.runIf(isInHistory('0.4.0'))('beside a page with the reducer of 0.4.0', 
     released = (await loadReleasedReducer('0.4.0')).replicate
   })
 
-  it("it is told after today's first action, and a move that was on its way changes nothing", async () => {
-    const network = startNetwork()
-    const enter = (user: string): Promise<Room> => network.page(user).join(roomName, { user, onWaiting() {} })
-    const [today, other] = [await open(await enter('max'), 'live'), await open(await enter('eve'), 'live')]
-    const old = await open(await enter('zoe'), 'live', released)
-    await rollOnce(old, 'zoe')
-    await network.settle()
-    network.partition(['zoe'])
-    old.game.dispatch({ type: 'roll' }).catch(() => {})
-    await network.advance(2_000)
-    await rollOnce(today, 'max')
-    network.heal()
-    await network.advance(10_000)
-    expect(old.errors).toContainEqual(expect.objectContaining({ name: 'ReducerError', reason: 'unreadable' }))
-    await expect(old.game.dispatch({ type: 'roll' })).rejects.toMatchObject({ reason: 'unreadable' })
-    const reloaded = await open(await enter('zoe'), 'live')
-    for (const { game } of [today, other, reloaded])
-      expect(game.confirmed.rolls.map(({ user }) => user)).toEqual(['zoe', 'max'])
-    expect(reloaded.game.dropped).toMatchObject([{ action: { type: 'roll' }, reason: 'outdated' }])
-  })
+  it.runIf(isThorough)(
+    "it is told after today's first action, and a move that was on its way changes nothing",
+    async () => {
+      const network = startNetwork()
+      const enter = (user: string): Promise<Room> => network.page(user).join(roomName, { user, onWaiting() {} })
+      const [today, other] = [await open(await enter('max'), 'live'), await open(await enter('eve'), 'live')]
+      const old = await open(await enter('zoe'), 'live', released)
+      await rollOnce(old, 'zoe')
+      await network.settle()
+      network.partition(['zoe'])
+      old.game.dispatch({ type: 'roll' }).catch(() => {})
+      await network.advance(2_000)
+      await rollOnce(today, 'max')
+      network.heal()
+      await network.advance(10_000)
+      expect(old.errors).toContainEqual(expect.objectContaining({ name: 'ReducerError', reason: 'unreadable' }))
+      await expect(old.game.dispatch({ type: 'roll' })).rejects.toMatchObject({ reason: 'unreadable' })
+      const reloaded = await open(await enter('zoe'), 'live')
+      for (const { game } of [today, other, reloaded])
+        expect(game.confirmed.rolls.map(({ user }) => user)).toEqual(['zoe', 'max'])
+      expect(reloaded.game.dropped).toMatchObject([{ action: { type: 'roll' }, reason: 'outdated' }])
+    },
+  )
 
   it.each([10, 70])(
     'a page with a version takes over its game of %i rolls, and says that it has judged them',

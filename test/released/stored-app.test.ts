@@ -5,6 +5,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { type AskName, inviteLink, observePeople, openRoom, roomsOf } from '../../src/app/index.js'
 import { allRooms } from '../../src/app/link/known-rooms.js'
 import { planVisits } from '../../src/app/test-window.js'
+import { isThorough } from '../thorough.js'
 // A page imports it in real time, and virtual time would run past that.
 import '../../src/app/versions/earlier-versions.js'
 import { mailbox } from '../../src/mailbox/index.js'
@@ -18,6 +19,9 @@ describe.each(['0.14.0', '0.15.0', '0.16.0', '0.17.0'])('`openRoom` of %s has le
   const { copies, link, users, phone, tabs, more, marks }: RecordedApp = JSON.parse(
     gunzipSync(readFileSync(file)).toString(),
   )
+
+  /** CI opens each release's links and list of rooms, and the rest in the first release that has it. */
+  const isDueFrom = (first: string): boolean => isThorough || release === first
 
   /** A new browser has those texts in its storages, and opens that address. */
   async function open(url: string, askName: AskName, local: Texts = {}, session: Texts = {}, versions = false) {
@@ -51,12 +55,12 @@ describe.each(['0.14.0', '0.15.0', '0.16.0', '0.17.0'])('`openRoom` of %s has le
     expect(bar()?.textContent).toContain('Tents')
   })
 
-  it("the browser's person, with which a new tab follows the link", async () => {
+  it.runIf(isDueFrom('0.14.0'))("the browser's person, with which a new tab follows the link", async () => {
     const { about, room } = await open(link, unasked, phone)
     expect([about, room.user]).toEqual(['shopping', users.Ann])
   })
 
-  it.each(['Ann', 'Cat'] as const)(
+  it.runIf(isDueFrom('0.14.0')).each(['Ann', 'Cat'] as const)(
     "the room and the person of %s's tab, which come before the browser's",
     async (name) => {
       const { about, room } = await open('/', unasked, phone, tabs[name])
@@ -75,7 +79,7 @@ describe.each(['0.14.0', '0.15.0', '0.16.0', '0.17.0'])('`openRoom` of %s has le
     expect({ ...sessionStorage }).toMatchObject(tabs.Cat)
   })
 
-  it('the address #new, which makes a further room', async () => {
+  it.runIf(isDueFrom('0.14.0'))('the address #new, which makes a further room', async () => {
     const { about, room, localStorage } = await open('/#new', () => ({ name: 'Ann' }), phone, tabs.Ann)
     expect(about).toBeUndefined()
     expect(Object.keys(phone).join()).not.toContain(inviteLink(room).slice(-40))
@@ -84,30 +88,36 @@ describe.each(['0.14.0', '0.15.0', '0.16.0', '0.17.0'])('`openRoom` of %s has le
 
   if (!more) return
 
-  it('a link #/route?invite=SECRET, whose route stays', async () => {
+  it.runIf(isDueFrom('0.15.0'))('a link #/route?invite=SECRET, whose route stays', async () => {
     expect(more.routeLink).toBe(link.replace('#', '#/list/7?sort=name&'))
     const { about, location } = await open(more.routeLink, () => ({ user: users.Ben }))
     expect([about, location.hash]).toEqual(['shopping', expect.stringMatching(/^#\/list\/7\?sort=name/)])
   })
 
-  it('the last name of the browser, which the question of a further room offers', async () => {
-    const { beAsked, storageOf: localOf } = await planVisits()
-    for (const [key, text] of Object.entries(more.justMade.local)) localOf('tablet').setItem(key, text)
-    const { press, bar, opening } = await beAsked('tablet', '/#new')
-    expect(bar()?.querySelector<HTMLInputElement>('label input')?.value).toBe('Dan')
-    await press('Join')
-    await opening
-  })
+  it.runIf(isDueFrom('0.15.0'))(
+    'the last name of the browser, which the question of a further room offers',
+    async () => {
+      const { beAsked, storageOf: localOf } = await planVisits()
+      for (const [key, text] of Object.entries(more.justMade.local)) localOf('tablet').setItem(key, text)
+      const { press, bar, opening } = await beAsked('tablet', '/#new')
+      expect(bar()?.querySelector<HTMLInputElement>('label input')?.value).toBe('Dan')
+      await press('Join')
+      await opening
+    },
+  )
 
-  it('the mark of a tab that has just made its room, which only that tab then calls new', async () => {
-    const { local, session } = more.justMade
-    for (const ofTab of [session, {}]) {
-      const { bar } = await open('/', () => ({ name: 'Daniel' }), local, ofTab)
-      expect(bar()?.textContent?.includes('This is a new room')).toBe(ofTab === session)
-    }
-  })
+  it.runIf(isDueFrom('0.15.0'))(
+    'the mark of a tab that has just made its room, which only that tab then calls new',
+    async () => {
+      const { local, session } = more.justMade
+      for (const ofTab of [session, {}]) {
+        const { bar } = await open('/', () => ({ name: 'Daniel' }), local, ofTab)
+        expect(bar()?.textContent?.includes('This is a new room')).toBe(ofTab === session)
+      }
+    },
+  )
 
-  it('the mark of a tab that looks at a version', async () => {
+  it.runIf(isDueFrom('0.15.0'))('the mark of a tab that looks at a version', async () => {
     const { about, texts } = await open('/', unasked, phone, more.looking, true)
     expect([about, texts('.controls button')]).toEqual(['errands', ['Restore for everyone', 'Close']])
   })
@@ -132,15 +142,20 @@ describe.each(['0.14.0', '0.15.0', '0.16.0', '0.17.0'])('`openRoom` of %s has le
     expect([about, location.href.includes(link.slice(-40))]).toEqual([undefined, false])
   })
 
-  it('a declined room, which is removed with another, and a new one, which stays', async () => {
-    for (const [local, kept] of [
-      [marks.declined, 0],
-      [more.justMade.local, 1],
-    ] as const) {
-      const { room, done } = await open(link, unasked, { ...local, ...phone })
-      await done(room.leave())
-      await done(roomsOf('trip', { link: (invite) => `/#${invite}` }).remove(link.slice(-40), { acceptDataLoss: true }))
-      expect(allRooms().filter(({ unused }) => unused)).toHaveLength(kept)
-    }
-  })
+  it.runIf(isDueFrom('0.16.0'))(
+    'a declined room, which is removed with another, and a new one, which stays',
+    async () => {
+      for (const [local, kept] of [
+        [marks.declined, 0],
+        [more.justMade.local, 1],
+      ] as const) {
+        const { room, done } = await open(link, unasked, { ...local, ...phone })
+        await done(room.leave())
+        await done(
+          roomsOf('trip', { link: (invite) => `/#${invite}` }).remove(link.slice(-40), { acceptDataLoss: true }),
+        )
+        expect(allRooms().filter(({ unused }) => unused)).toHaveLength(kept)
+      }
+    },
+  )
 })

@@ -6,6 +6,7 @@ import { openRoom } from '../../src/app/index.js'
 import { planVisits } from '../../src/app/test-window.js'
 import type { BarrierOptions, Room } from '../../src/index.js'
 import { mailbox } from '../../src/mailbox/index.js'
+import { everyNth } from '../thorough.js'
 import type { RecordedBarriers } from './record-barriers.js'
 import { storageOf } from './stored-mailbox.js'
 
@@ -53,17 +54,22 @@ describe.each(['openRoom', 'join'] as const)('a room of `%s` of 0.15.0', (call) 
     }
   })
 
-  it.each<[string, Partial<BarrierOptions>]>([
+  const arrivals: [string, Partial<BarrierOptions>][] = [
     ['plain', { count: 'users' }],
     ['plain', { count: 'users', lasting: true }],
     ['plain', { count: 'users', lasting: false }],
     ['plain', { count: 'peers' }],
     ['users', { count: 'peers' }],
-  ])('passes the second phase of the barrier `%s` if the first arrival has %o', async (name, options) => {
-    const { ann, ben, done } = await reopen()
-    const moves = [ann, ben].map((room) => room.barrier(name, { parties: 2, ...options }).wait({ value: 'well' }))
-    expect(await done(Promise.all(moves))).toMatchObject([{ phase: 2 }, { phase: 2 }])
-  })
+  ]
+
+  it.each(everyNth(arrivals, 2, call === 'join' ? 0 : 1))(
+    'passes the second phase of the barrier `%s` if the first arrival has %o',
+    async (name, options) => {
+      const { ann, ben, done } = await reopen()
+      const moves = [ann, ben].map((room) => room.barrier(name, { parties: 2, ...options }).wait({ value: 'well' }))
+      expect(await done(Promise.all(moves))).toMatchObject([{ phase: 2 }, { phase: 2 }])
+    },
+  )
 
   it('has withdrawn the ballot with its proposer, and decides a new one', async () => {
     const { ann, ben, done } = await reopen()

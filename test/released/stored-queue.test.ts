@@ -11,6 +11,7 @@ import { World } from '../../src/simulation/doubles/world.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
 import { blockOf } from '../recipes/blocks.js'
 import { evaluate } from '../recipes/harness.js'
+import { everyNth } from '../thorough.js'
 import { isInHistory, previousRelease } from './builds.js'
 import { loadPeerCode, MixedRoom, type PeerCode, today } from './mixed-room.js'
 
@@ -102,7 +103,7 @@ it.runIf(isInHistory('0.15.0'))(
   60_000,
 )
 
-it.runIf(isInHistory(previousRelease)).each([previousRelease, 'today'])(
+it.runIf(isInHistory(previousRelease)).each(everyNth([previousRelease, 'today'], 2))(
   `a page of ${previousRelease} and one of today serve the tasks of each other, in a room that %s has founded`,
   async (founder) => {
     const world = new World('mixed queue', new Trace(null))

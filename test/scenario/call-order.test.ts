@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { NoQuorumError, type Observable, type Room, StaleFenceError } from '../../src/index.js'
 import { replicate } from '../../src/reducer/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { distantRoom } from './distant-room.js'
 import { withLease } from './story.js'
 
@@ -35,7 +36,7 @@ describe('[S16] after an unawaited update', () => {
     }
   })
 
-  it('a booking is moved before it is cancelled', async () => {
+  it.runIf(isThorough)('a booking is moved before it is cancelled', async () => {
     const { story, room } = await open('calendar')
     const desk = room.calendar('desk/')
     const { key } = await story.settle(desk.book({ start: 0, end: 1 }))
@@ -62,52 +63,61 @@ describe('[S16] after an unawaited update', () => {
     expect(await story.settle(Promise.all(seen))).toEqual(['last', 'last', 'last'])
   })
 
-  it('a page that sees a later sign on another key or at a barrier also sees the updates', async () => {
-    const { story, ann, room, store } = await open('signs')
-    const other = ann.page.room
-    const score = other.store.observe('k')
-    const changeOf = (view: Observable<unknown>) =>
-      new Promise((resolve) => view.subscribe((value) => value && resolve(value)))
-    const arrive = (one: Room) => one.barrier('turn', { parties: 2 }).wait()
-    const signs: [give: () => unknown, seen: Promise<unknown>][] = [
-      [() => arrive(room), arrive(other)],
-      [() => store.set('flag', true), changeOf(other.store.observe('flag'))],
-      [() => room.queue('jobs/').push('job'), other.queue('jobs/').take()],
-    ]
-    await story.settle(score.loaded)
-    for (const [i, [give, seen]] of signs.entries()) {
-      void [store.update('k', tick), store.update('k', tick), give()]
-      expect(await story.settle(seen.then(() => score.current?.value)), String(give)).toBe(2 * (i + 1))
-      await story.pass(3 * roundTrip)
-    }
-  })
+  it.runIf(isThorough)(
+    'a page that sees a later sign on another key or at a barrier also sees the updates',
+    async () => {
+      const { story, ann, room, store } = await open('signs')
+      const other = ann.page.room
+      const score = other.store.observe('k')
+      const changeOf = (view: Observable<unknown>) =>
+        new Promise((resolve) => view.subscribe((value) => value && resolve(value)))
+      const arrive = (one: Room) => one.barrier('turn', { parties: 2 }).wait()
+      const signs: [give: () => unknown, seen: Promise<unknown>][] = [
+        [() => arrive(room), arrive(other)],
+        [() => store.set('flag', true), changeOf(other.store.observe('flag'))],
+        [() => room.queue('jobs/').push('job'), other.queue('jobs/').take()],
+      ]
+      await story.settle(score.loaded)
+      for (const [i, [give, seen]] of signs.entries()) {
+        void [store.update('k', tick), store.update('k', tick), give()]
+        expect(await story.settle(seen.then(() => score.current?.value)), String(give)).toBe(2 * (i + 1))
+        await story.pass(3 * roundTrip)
+      }
+    },
+  )
 
-  it('the updates ahead of a write are batched, and neither they nor a read hold up a lock', async () => {
-    const { story, room, store, tripsOf } = await open('price')
-    const many = () => Array.from({ length: 10 }, () => store.update('k', tick))
-    expect(await tripsOf(() => Promise.all([...many(), store.set('k', 20)]), roundTrip)).toBeLessThan(2.5)
-    many()
-    const read = store.get('k')
-    expect(await tripsOf(() => room.locks.acquire('other'), roundTrip)).toBeLessThan(1.5)
-    expect((await story.settle(read))?.value).toBe(30)
-  })
+  it.runIf(isThorough)(
+    'the updates ahead of a write are batched, and neither they nor a read hold up a lock',
+    async () => {
+      const { story, room, store, tripsOf } = await open('price')
+      const many = () => Array.from({ length: 10 }, () => store.update('k', tick))
+      expect(await tripsOf(() => Promise.all([...many(), store.set('k', 20)]), roundTrip)).toBeLessThan(2.5)
+      many()
+      const read = store.get('k')
+      expect(await tripsOf(() => room.locks.acquire('other'), roundTrip)).toBeLessThan(1.5)
+      expect((await story.settle(read))?.value).toBe(30)
+    },
+  )
 
-  it.each(['an outage', 'a replaced worker'])("a write does not replace the next holder's after %s", async (cause) => {
-    const { story, ann, ben, cy, store, stored } = await open(cause)
-    await story.acquire(cy, 'doc')
-    story.cutOff(cy, [ann, ben])
-    store.update('k', (text) => `${text}, updated`).catch(() => {})
-    const late = story.watch(store.set('k', 'of Cy'))
-    await story.pass(300)
-    if (cause === 'a replaced worker') cy.putAside()
-    await story.settle(ann.page.room.store.set('k', 'of Ann', { fence: await story.acquire(ann, 'doc') }))
-    story.heal()
-    if (cy.isAside) cy.comeBack()
-    await story.until(() => late.at !== null, 30_000)
-    expect([late.error, await stored()]).toEqual([expect.any(StaleFenceError), 'of Ann, updated'])
-  })
+  it.each(everyNth(['an outage', 'a replaced worker'], 2, 1))(
+    "a write does not replace the next holder's after %s",
+    async (cause) => {
+      const { story, ann, ben, cy, store, stored } = await open(cause)
+      await story.acquire(cy, 'doc')
+      story.cutOff(cy, [ann, ben])
+      store.update('k', (text) => `${text}, updated`).catch(() => {})
+      const late = story.watch(store.set('k', 'of Cy'))
+      await story.pass(300)
+      if (cause === 'a replaced worker') cy.putAside()
+      await story.settle(ann.page.room.store.set('k', 'of Ann', { fence: await story.acquire(ann, 'doc') }))
+      story.heal()
+      if (cy.isAside) cy.comeBack()
+      await story.until(() => late.at !== null, 30_000)
+      expect([late.error, await stored()]).toEqual([expect.any(StaleFenceError), 'of Ann, updated'])
+    },
+  )
 
-  it.each([0, 1_200, 3 * lease])(
+  it.each(everyNth([0, 1_200, 3 * lease], 3, 1))(
     'a vote behind a waiting write counts for no later round, after an outage of %i ms',
     async (outage) => {
       const { story, ann, ben, cy, store } = await open('vote')
@@ -154,7 +164,7 @@ describe('[S16] after an unawaited update', () => {
   })
 })
 
-it.each(['a lock', 'an upgrade'])(
+it.each(everyNth(['a lock', 'an upgrade'], 2, 1))(
   '[S15] an owner whose release waits for updates gets %s, and no deadlock',
   async (what) => {
     const { story, ann, cy, room, store } = await open('owner')

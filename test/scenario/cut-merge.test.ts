@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth } from '../thorough.js'
 import { abroad, accepted, allInOne, get, lineageOf, ready, resetsOf, set, storeOf, visit } from './apart.js'
 import { goingOn, listOf, openGates } from './gates.js'
 import { Story } from './story.js'
@@ -47,7 +48,9 @@ async function cutMerge(moment: keyof typeof moments, options: SimBrowser['joinO
 const saved = { shared: 'x', from: 'moved', to: 'edited', ticket: 'in' }
 const merged = { shared: 'x', from: 'of a', ticket: 'in' }
 
-describe.each(Object.keys(moments) as (keyof typeof moments)[])('[N3] a merge that is cut off %s', (moment) => {
+const dueMoments = everyNth(Object.keys(moments) as (keyof typeof moments)[], 3, 2)
+
+describe.each(dueMoments)('[N3] a merge that is cut off %s', (moment) => {
   it("goes on from the saved state with partition: 'continue', and merges later", async () => {
     const { story, a, c, meet, resets } = await cutMerge(moment, goingOn)
     await set(story, c, 'later', 'in')

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { type Room, StaleFenceError } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { distantRoom } from './distant-room.js'
 import { type Watched, withLease } from './story.js'
 
@@ -65,7 +65,9 @@ describe('[S2] a holder that is cut off', () => {
     ...['delete', 'transact', 'push'].map((write) => ['a lock', write]),
   ] as [keyof typeof holds, keyof typeof writes][]
 
-  it.each(pairs)('with %s has each `%s` refused that the room has not applied', async (hold, write) => {
+  const duePairs = isThorough ? pairs : pairs.slice(0, 1)
+
+  it.each(duePairs)('with %s has each `%s` refused that the room has not applied', async (hold, write) => {
     const isSwept = isThorough || (hold === 'a lock' && write === 'set')
     const counts = new Set<number>()
     for (const instant of isSwept ? instants : [0]) {
@@ -106,7 +108,7 @@ describe('[S2] a holder that is cut off', () => {
     expect(await story.settle(later ?? Promise.resolve())).toBeGreaterThan(0)
   })
 
-  it('still has the waiting writes applied that overwrite nothing', async () => {
+  it.runIf(isThorough)('still has the waiting writes applied that overwrite nothing', async () => {
     const { story, cy, cutOff, takeOver } = await holder('a lock')
     const sums = Promise.all(keys.map(() => cy.page.room.counter('count').add()))
     cutOff()
@@ -115,22 +117,25 @@ describe('[S2] a holder that is cut off', () => {
     expect(await story.settle(sums, 30_000)).toEqual(keys.map((_, i) => i + 1))
   })
 
-  it.each(['after its release', 'as updates'])('has unrelated writes applied that it makes %s', async (how) => {
-    const { story, cy, held, cutOff, takeOver, refusals } = await holder('a lock')
-    const { store } = cy.page.room
-    cutOff()
-    await takeOver()
-    if (how === 'after its release') void held.release()
-    const write = (key: string): Promise<unknown> =>
-      how === 'as updates' ? store.update(key, () => 1) : store.set(key, 1)
-    const calls = keys.map((key) => story.watch(write(`own ${key}`)))
-    await story.pass(lease)
-    story.heal()
-    expect(await refusals(calls)).toBe(0)
-    expect(await story.settle(store.entries('own '))).toHaveLength(keys.length)
-  })
+  it.each(everyNth(['after its release', 'as updates'], 2))(
+    'has unrelated writes applied that it makes %s',
+    async (how) => {
+      const { story, cy, held, cutOff, takeOver, refusals } = await holder('a lock')
+      const { store } = cy.page.room
+      cutOff()
+      await takeOver()
+      if (how === 'after its release') void held.release()
+      const write = (key: string): Promise<unknown> =>
+        how === 'as updates' ? store.update(key, () => 1) : store.set(key, 1)
+      const calls = keys.map((key) => story.watch(write(`own ${key}`)))
+      await story.pass(lease)
+      story.heal()
+      expect(await refusals(calls)).toBe(0)
+      expect(await story.settle(store.entries('own '))).toHaveLength(keys.length)
+    },
+  )
 
-  it('overwrites nothing after a time in the back/forward cache', async () => {
+  it.runIf(isThorough)('overwrites nothing after a time in the back/forward cache', async () => {
     const { story, cy, cutOff, takeOver, stored } = await holder('a lock')
     const calls = keys.map((key) => story.watch(writes.set(cy.page.room, key)))
     cutOff()

@@ -7,7 +7,7 @@ import { list, Table, words } from '../test-pages.js'
 
 const sum = { initial: 0, reduce: (all: number, more: number) => all + more }
 
-it.each([1, 60, 5_000])('a resting game of %i actions takes three keys', async (count) => {
+it.each(isThorough ? [1, 60, 5_000] : [1, 60])('a resting game of %i actions takes three keys', async (count) => {
   const table = new Table()
   const ada = await table.open('ada', sum)
   await table.play(ada, Array(count).fill(1), count > 60 ? 500 : 1)
@@ -90,21 +90,24 @@ async function fillBytes(table: Table, room: Room): Promise<void> {
   }
 }
 
-it('an action that no checkpoint can make space for is rejected, and the other pages go on', async () => {
-  const table = new Table()
-  const text = { initial: '', reduce: (all: string, length: number) => all + 'x'.repeat(length) }
-  const [ada, ben] = await table.seat(['ada', 'ben'], text)
-  await table.play(ada, [1])
-  await fillBytes(table, ada.room)
-  // The batches are small, and their checkpoint does not fit.
-  await table.play(ada, [20_000])
-  const results = []
-  for (let i = 0; i < 10; i++) results.push(...(await table.run(Promise.allSettled([ada.game.dispatch(1)]))))
-  expect(results.at(-1)).toMatchObject({ reason: { limit: 'storeBytes' } })
-  await table.run(ada.room.store.delete('file0'))
-  const done = vi.fn()
-  void ben.game.dispatch(1).then(done)
-  await table.network.advance(500)
-  expect(done).toHaveBeenCalled()
-  expect(ben.game.current).toHaveLength(20_002 + results.filter(({ status }) => status === 'fulfilled').length)
-})
+it.runIf(isThorough)(
+  'an action that no checkpoint can make space for is rejected, and the other pages go on',
+  async () => {
+    const table = new Table()
+    const text = { initial: '', reduce: (all: string, length: number) => all + 'x'.repeat(length) }
+    const [ada, ben] = await table.seat(['ada', 'ben'], text)
+    await table.play(ada, [1])
+    await fillBytes(table, ada.room)
+    // The batches are small, and their checkpoint does not fit.
+    await table.play(ada, [20_000])
+    const results = []
+    for (let i = 0; i < 10; i++) results.push(...(await table.run(Promise.allSettled([ada.game.dispatch(1)]))))
+    expect(results.at(-1)).toMatchObject({ reason: { limit: 'storeBytes' } })
+    await table.run(ada.room.store.delete('file0'))
+    const done = vi.fn()
+    void ben.game.dispatch(1).then(done)
+    await table.network.advance(500)
+    expect(done).toHaveBeenCalled()
+    expect(ben.game.current).toHaveLength(20_002 + results.filter(({ status }) => status === 'fulfilled').length)
+  },
+)
