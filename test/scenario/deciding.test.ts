@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { defaultTiming } from '../../src/machine/settings.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Story } from './story.js'
 
 /** Three browsers. The first tab leads the log. */
@@ -28,7 +29,7 @@ describe('an election has a new leader within timing.reelection', () => {
       next.block(long)
     },
   }
-  it.each(Object.entries(faults))('when %s', async (name, fault) => {
+  it.each(everyNth(Object.entries(faults), 3, 2))('when %s', async (name, fault) => {
     const [story, a, b, c] = await three(name)
     const first = await story.settle(stand(a, 3))
     const next = Promise.race([stand(b, 2), stand(c, 1)])
@@ -41,7 +42,7 @@ describe('an election has a new leader within timing.reelection', () => {
   })
 })
 
-it('a blocked candidate does not unseat a leader, and stands again when it runs', async () => {
+it.runIf(isThorough)('a blocked candidate does not unseat a leader, and stands again when it runs', async () => {
   const [story, a, b] = await three('blocked candidate')
   const leadership = await story.settle(stand(a, 3))
   const standing = stand(b, 2)
@@ -70,25 +71,33 @@ it('a ballot whose voters never answer is undecided after its time-out', async (
   expect(verdict.value).toMatchObject({ outcome: 'undecided', silent: { length: 2 } })
 })
 
-it('a page that is blocked for its lease is no voter of new ballots until it runs again', async () => {
-  const [story, a, b] = await three('blocked voter')
-  for (const tab of [a, b]) await story.settle(tab.page.room.ballots.respond('', () => ({ vote: 'accept' })))
-  const propose = () => story.settle(a.page.room.ballots.propose('plan', 1, { accept: 1, timeout: 2_000 }))
-  b.block(long)
-  await story.pass(1.5 * defaultTiming.lease)
-  expect(await propose()).toMatchObject({ outcome: 'accepted', votes: { length: 1 } })
-  b.wake()
-  await story.pass(1_000)
-  expect(await propose()).toMatchObject({ outcome: 'accepted', votes: { length: 2 } })
-})
+it.runIf(isThorough)(
+  'a page that is blocked for its lease is no voter of new ballots until it runs again',
+  async () => {
+    const [story, a, b] = await three('blocked voter')
+    for (const tab of [a, b]) await story.settle(tab.page.room.ballots.respond('', () => ({ vote: 'accept' })))
+    const propose = () => story.settle(a.page.room.ballots.propose('plan', 1, { accept: 1, timeout: 2_000 }))
+    b.block(long)
+    await story.pass(1.5 * defaultTiming.lease)
+    expect(await propose()).toMatchObject({ outcome: 'accepted', votes: { length: 1 } })
+    b.wake()
+    await story.pass(1_000)
+    expect(await propose()).toMatchObject({ outcome: 'accepted', votes: { length: 2 } })
+  },
+)
 
 describe('[M6] in an idle room, the ephemeral key of a blocked page', () => {
-  it.each([
-    ['ends', 1.3, 'leader'],
-    ['ends', 1.3, 'follower'],
-    ['stays', 0.85, 'leader'],
-    ['stays', 0.85, 'follower'],
-  ])('%s after %f leases: %s', async (result, leases, role) => {
+  it.each(
+    everyNth(
+      [
+        ['ends', 1.3, 'leader'],
+        ['ends', 1.3, 'follower'],
+        ['stays', 0.85, 'leader'],
+        ['stays', 0.85, 'follower'],
+      ] as const,
+      3,
+    ),
+  )('%s after %f leases: %s', async (result, leases, role) => {
     const [story, a, b, c] = await three(`idle ${role}`)
     const tab = role === 'leader' ? a : b
     await story.settle(tab.page.room.store.set('here', 1, { ephemeral: true }))
@@ -139,7 +148,7 @@ describe('a queue', () => {
     expect(second).toMatchObject({ key, tries: 2, state: 'held' })
   })
 
-  it('uses no tries on a blocked page, and serves it when it runs again', async () => {
+  it.runIf(isThorough)('uses no tries on a blocked page, and serves it when it runs again', async () => {
     const [story, a, b] = await three('blocked taker')
     const taking = jobs(b).take()
     await story.pass(1_000)

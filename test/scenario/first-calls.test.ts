@@ -5,7 +5,7 @@ import type { Room } from '../../src/index.js'
 import { fairWeather } from '../../src/simulation/doubles/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { ComityProvider } from '../../src/yjs/index.js'
-import { isThorough } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Story } from './story.js'
 
 function documentOf(room: Room, text: string): { text: Y.Text; provider: ComityProvider } {
@@ -35,14 +35,10 @@ async function listeners(tabsOfBrowsers: readonly number[], remoteDelay: number,
   return { story, tabs, heard, afterJoin, peerIds: tabs.map(({ page }) => page.peerId).sort() }
 }
 
-const rooms = isThorough ? [[1], [2], [1, 1], [1, 1, 1], [1, 1, 1, 1, 1]] : [[1], [2], [1, 1, 1]]
+const rooms = isThorough ? [[1], [2], [1, 1], [1, 1, 1], [1, 1, 1, 1, 1]] : [[1, 1, 1]]
 const lines = isThorough
   ? [1, 8, 40, 150].flatMap((delay) => [20, 300].map((connect) => [delay, connect] as const))
-  : ([
-      [8, 20],
-      [40, 300],
-      [150, 20],
-    ] as const)
+  : ([[40, 300]] as const)
 
 describe.each(rooms.map((room) => [room]))('a page that has just joined browsers with %j tabs', (tabsOfBrowsers) => {
   it.each(lines)('reaches all of them, %i ms away and connected in %i ms', async (delay, connect) => {
@@ -84,13 +80,16 @@ describe.each(rooms.map((room) => [room]))('a page that has just joined browsers
 })
 
 describe('a message that is sent right after `join`', () => {
-  it.each([1, 8, 40])('reaches a page to which only the leader has a link, %i ms away', async (delay) => {
-    const { story, tabs, heard, afterJoin } = await listeners([1, 1, 1], delay)
-    const browser = story.sim.createBrowser()
-    for (const tab of tabs) if (tab !== story.leaderOf(tabs)) story.sim.ether.estrange(tab.browser.id, browser.id)
-    await afterJoin((room) => room.channel('chat').send('hello'), browser)
-    expect(heard).toEqual(tabs.map(() => ['hello']))
-  })
+  it.each(everyNth([1, 8, 40], 3, 2))(
+    'reaches a page to which only the leader has a link, %i ms away',
+    async (delay) => {
+      const { story, tabs, heard, afterJoin } = await listeners([1, 1, 1], delay)
+      const browser = story.sim.createBrowser()
+      for (const tab of tabs) if (tab !== story.leaderOf(tabs)) story.sim.ether.estrange(tab.browser.id, browser.id)
+      await afterJoin((room) => room.channel('chat').send('hello'), browser)
+      expect(heard).toEqual(tabs.map(() => ['hello']))
+    },
+  )
 
   it('is not held up by a page that stands still', async () => {
     const { story, tabs, heard, afterJoin } = await listeners([1, 1, 1], 40)

@@ -32,7 +32,7 @@ describe('founding', () => {
     ],
   ] as const
 
-  describe.each(crowds)('[N1] tabs that open at once in an empty room: all %s', (title, tabsOf) => {
+  describe.each(everyNth(crowds, 3, 2))('[N1] tabs that open at once in an empty room: all %s', (title, tabsOf) => {
     it.each(
       everyNth(
         [

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 const lease = 5_000
@@ -43,7 +44,7 @@ async function goesOn({ story, voter, other }: Room, moment: number): Promise<vo
 }
 
 describe('[S4][M4][M2] two tabs of one browser, one of them a voter', () => {
-  it.each([1, 3, 10])(
+  it.each(everyNth([1, 3, 10], 3))(
     'the voter is hidden and later frozen with %i ms of warning: the other one continues',
     async (moment) => {
       const room = await twoTabs(`hidden and frozen ${moment}`)
@@ -54,29 +55,35 @@ describe('[S4][M4][M2] two tabs of one browser, one of them a voter', () => {
     },
   )
 
-  it.each([15, 20, 40])(
+  it.each(everyNth([15, 20, 40], 3))(
     'the voter is frozen at once with %i ms of warning: it completes a change of voters in that time',
     async (moment) => {
       await goesOn(await twoTabs(`frozen at once ${moment}`), moment)
     },
   )
 
-  it('the voter is frozen when the other one has just opened: it hands over without waiting until that one has caught up', async () => {
-    const story = new Story('frozen as soon as there are two', withLease(lease))
-    const [voter] = await story.open(1)
-    if (!voter) throw new Error('a tab')
-    const other = story.sim.openTab(voter.browser)
-    await story.until(() => other.page.room.status === 'ready', 1_000, 'two tabs')
-    await goesOn({ story, voter, other }, 40)
-  })
+  it.runIf(isThorough)(
+    'the voter is frozen when the other one has just opened: it hands over without waiting until that one has caught up',
+    async () => {
+      const story = new Story('frozen as soon as there are two', withLease(lease))
+      const [voter] = await story.open(1)
+      if (!voter) throw new Error('a tab')
+      const other = story.sim.openTab(voter.browser)
+      await story.until(() => other.page.room.status === 'ready', 1_000, 'two tabs')
+      await goesOn({ story, voter, other }, 40)
+    },
+  )
 
-  it('on a phone with both tabs hidden, the frozen one leaves its vote to the other, which may be frozen next', async () => {
-    const room = await twoTabs('both hidden on a phone')
-    room.voter.browser.isPhone = true
-    for (const tab of [room.voter, room.other]) tab.look(false)
-    await room.story.pass(settling)
-    await goesOn(room, 40)
-  })
+  it.runIf(isThorough)(
+    'on a phone with both tabs hidden, the frozen one leaves its vote to the other, which may be frozen next',
+    async () => {
+      const room = await twoTabs('both hidden on a phone')
+      room.voter.browser.isPhone = true
+      for (const tab of [room.voter, room.other]) tab.look(false)
+      await room.story.pass(settling)
+      await goesOn(room, 40)
+    },
+  )
 
   it('the voter is visible again: one vote is enough', async () => {
     const { story, voter } = await twoTabs('seen again')

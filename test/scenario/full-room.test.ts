@@ -2,6 +2,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { LimitExceededError } from '../../src/client/errors.js'
 import { membersMax } from '../../src/shared/room-size.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { ManyBrowsers } from './many-browsers.js'
 
 // The benchmark `crowd-simulated` fills a room of the real size.
@@ -32,15 +33,18 @@ describe('[M4] a full room', () => {
     expect(room.leader.page.members).toHaveLength(membersMax)
   })
 
-  it('gives its last seats to as many of the peers that come at once, and refuses the others', async () => {
-    const room = new ManyBrowsers('at once')
-    const tabs = Array.from({ length: 15 }, () => room.knock())
-    const results = await room.story.settle(Promise.allSettled(tabs.map(({ page }) => page.room.ready)))
-    const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []))
-    expect(errors).toEqual(Array(tabs.length - membersMax).fill(expect.any(LimitExceededError)))
-  })
+  it.runIf(isThorough)(
+    'gives its last seats to as many of the peers that come at once, and refuses the others',
+    async () => {
+      const room = new ManyBrowsers('at once')
+      const tabs = Array.from({ length: 15 }, () => room.knock())
+      const results = await room.story.settle(Promise.allSettled(tabs.map(({ page }) => page.room.ready)))
+      const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []))
+      expect(errors).toEqual(Array(tabs.length - membersMax).fill(expect.any(LimitExceededError)))
+    },
+  )
 
-  it.each(['voter', 'learner'] as const)('takes a %s back after a reload', async (role) => {
+  it.each(everyNth(['voter', 'learner'] as const, 2))('takes a %s back after a reload', async (role) => {
     const room = await fullRoom('reload')
     const tab = memberOf(room, role)
     tab.reload()
@@ -48,12 +52,18 @@ describe('[M4] a full room', () => {
     expect(tab.page.room.status).toBe('ready')
   })
 
-  it.each([
-    ['voter', 'close', 100],
-    ['learner', 'close', 100],
-    ['voter', 'crash', 20_000],
-    ['learner', 'crash', 20_000],
-  ] as const)('has the seat of a %s free after a %s, within %d ms', async (role, end, ms) => {
+  it.each(
+    everyNth(
+      [
+        ['voter', 'close', 100],
+        ['learner', 'close', 100],
+        ['voter', 'crash', 20_000],
+        ['learner', 'crash', 20_000],
+      ] as const,
+      4,
+      2,
+    ),
+  )('has the seat of a %s free after a %s, within %d ms', async (role, end, ms) => {
     const room = await fullRoom('seat')
     memberOf(room, role)[end]()
     await room.story.pass(ms)

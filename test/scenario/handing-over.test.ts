@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { type Room, StaleFenceError } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { distantRoom } from './distant-room.js'
 import { Editor } from './editors.js'
 
@@ -63,7 +64,7 @@ describe.each(Object.entries(lists))('[S21] with %s', (kind, listOf) => {
     expect(seen).toEqual(seen.map((_, i) => i))
   })
 
-  it.each(['downgrades', 'leaves'])('a reader has what a writer wrote who %s', async (how) => {
+  it.runIf(isThorough).each(['downgrades', 'leaves'])('a reader has what a writer wrote who %s', async (how) => {
     const { story, ben, cy, his, hers } = await openLists(how)
     const lock = await story.settle(ben.page.room.locks.acquire('doc'))
     const read = cy.page.room.locks.request('doc', { mode: 'shared' }, hers.read)
@@ -72,7 +73,7 @@ describe.each(Object.entries(lists))('[S21] with %s', (kind, listOf) => {
     expect(await story.settle(read)).toBe('x')
   })
 
-  it('a hold without a change passes on at once, also after one with a change', async () => {
+  it.runIf(isThorough)('a hold without a change passes on at once, also after one with a change', async () => {
     const { story, ben, his, tripsOf } = await openLists('unchanged')
     const { locks } = ben.page.room
     const [first, second] = await story.settle(Promise.all([locks.acquire('a'), locks.acquire('b')]))
@@ -82,23 +83,26 @@ describe.each(Object.entries(lists))('[S21] with %s', (kind, listOf) => {
     expect(await tripsOf(async () => (await locks.acquire('a')).release(), far)).toBeLessThan(1)
   })
 
-  it('a page that falls silent delays one release, and has the changes with its next lock', async () => {
-    const { story, ann, ben, cy, his, hers, tripsOf } = await openLists('silent')
-    const write = async (): Promise<void> => {
-      const lock = await ben.page.room.locks.acquire('doc')
-      his.add('x')
-      await lock.release()
-    }
-    listOf(ann)
-    story.cutOff(cy, [ann, ben])
-    const read = cy.page.room.locks.request('doc', hers.read)
-    await story.settle(write(), 20_000)
-    await story.pass(3_000)
-    expect(await tripsOf(write, far)).toBeLessThan(1)
-    story.sim.ether.slowDown(story.peerOf(ben), story.peerOf(cy), far)
-    story.heal()
-    expect(await story.settle(read, 30_000)).toBe('xx')
-  })
+  it.runIf(isThorough)(
+    'a page that falls silent delays one release, and has the changes with its next lock',
+    async () => {
+      const { story, ann, ben, cy, his, hers, tripsOf } = await openLists('silent')
+      const write = async (): Promise<void> => {
+        const lock = await ben.page.room.locks.acquire('doc')
+        his.add('x')
+        await lock.release()
+      }
+      listOf(ann)
+      story.cutOff(cy, [ann, ben])
+      const read = cy.page.room.locks.request('doc', hers.read)
+      await story.settle(write(), 20_000)
+      await story.pass(3_000)
+      expect(await tripsOf(write, far)).toBeLessThan(1)
+      story.sim.ether.slowDown(story.peerOf(ben), story.peerOf(cy), far)
+      story.heal()
+      expect(await story.settle(read, 30_000)).toBe('xx')
+    },
+  )
 })
 
 describe('[T3] a write of the key that has the name of a lost lock', () => {
@@ -145,7 +149,7 @@ describe('[T3] a write of the key that has the name of a lost lock', () => {
     await story.settle(room.store.set('doc', 'unlocked'))
   })
 
-  it.each(['released', 'acquired again'])('is refused until the lock is %s', async (how) => {
+  it.runIf(isThorough).each(['released', 'acquired again'])('is refused until the lock is %s', async (how) => {
     const { story, room, steal } = await openThief(how)
     const lock = await story.settle(room.locks.acquire('doc'))
     await steal()

@@ -8,6 +8,7 @@ import { findingsOf } from '../../src/inspector/summary.js'
 import { preview, shown } from '../../src/inspector/text.js'
 import { logText } from '../../src/shared/log-text.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { abroad, allInOne, lineageOf, night, ready, set, visit } from './apart.js'
 import { metricsOf, Story } from './story.js'
 
@@ -71,50 +72,59 @@ it('names the peers that each wait is behind, also without a quorum, and reports
   expect(causesOf(reader)).toEqual([expect.stringContaining(`Out of reach: ${idOf(b)}`), ...waits])
 })
 
-it('[N6] tells pages that have only each other that no member has the room which the server lists', async () => {
-  const story = new Story('only listed', abroad)
-  const founder = await ready(story, visit(story))
-  founder.crash()
-  const heard: string[] = []
-  const listening = visit(story, { onWaiting: ({ reason }) => heard.push(reason) })
-  const deaf = visit(story)
-  const reader = open(deaf)
-  for (let second = 3; second < 30; second++) {
-    await story.pass(second === 3 ? 3_000 : 1_000)
-    expect(causesOf(reader)[0]).toContain('has found no member')
-  }
-  expect([heard, deaf.page.warnings]).toEqual([['no-member'], [expect.stringContaining('(no-member)')]])
-  await allInOne(story, [listening, deaf, visit(story, {}, founder)])
-})
+it.runIf(isThorough)(
+  '[N6] tells pages that have only each other that no member has the room which the server lists',
+  async () => {
+    const story = new Story('only listed', abroad)
+    const founder = await ready(story, visit(story))
+    founder.crash()
+    const heard: string[] = []
+    const listening = visit(story, { onWaiting: ({ reason }) => heard.push(reason) })
+    const deaf = visit(story)
+    const reader = open(deaf)
+    for (let second = 3; second < 30; second++) {
+      await story.pass(second === 3 ? 3_000 : 1_000)
+      expect(causesOf(reader)[0]).toContain('has found no member')
+    }
+    expect([heard, deaf.page.warnings]).toEqual([['no-member'], [expect.stringContaining('(no-member)')]])
+    await allInOne(story, [listening, deaf, visit(story, {}, founder)])
+  },
+)
 
-it('[N6] blames neither a disk nor an election when a newcomer finds only a member without a majority', async () => {
-  const story = new Story('no admission', abroad)
-  const [leader] = [await ready(story, visit(story)), await ready(story, visit(story))]
-  await story.pass(3_000)
-  leader.crash()
-  const newcomer = visit(story)
-  await story.pass(15_000)
-  expect(newcomer.page.warnings).toEqual([expect.stringContaining('too few of its members are online')])
-  expect(findingsOf(open(newcomer))[0]?.remedy).toContain('Open the room in the browsers of its other members')
-})
+it.runIf(isThorough)(
+  '[N6] blames neither a disk nor an election when a newcomer finds only a member without a majority',
+  async () => {
+    const story = new Story('no admission', abroad)
+    const [leader] = [await ready(story, visit(story)), await ready(story, visit(story))]
+    await story.pass(3_000)
+    leader.crash()
+    const newcomer = visit(story)
+    await story.pass(15_000)
+    expect(newcomer.page.warnings).toEqual([expect.stringContaining('too few of its members are online')])
+    expect(findingsOf(open(newcomer))[0]?.remedy).toContain('Open the room in the browsers of its other members')
+  },
+)
 
-it('lists a bounded part of a large store, finds the rest by the filter, and gets each value once', async () => {
-  const story = new Story('large')
-  const [a] = (await story.open(1)) as [SimTab]
-  await story.settle(Promise.all(Array.from({ length: 120 }, (_, i) => a.page.room.store.set(`key-${i}`, i))))
-  const reader = open(a)
-  await story.pass(1_100)
-  expect([rowsOf(reader, 'Store').length, reader.inventory?.keys.total]).toEqual([50, 120])
-  expect(reader.inventory?.keys.rows.filter(({ value }) => value)).toEqual([])
-  expect(rowsOf(reader, 'Limits')).toContain('storeKeys | 120 of 65536 | 0 %')
-  reader.filter = '-99'
-  await story.pass(600)
-  await set(story, a, 'key-99', 'new')
-  await story.pass(600)
-  expect(rowsOf(reader, 'Store')).toEqual([expect.stringMatching(/^key-99 \| "new"/)])
-})
+it.runIf(isThorough)(
+  'lists a bounded part of a large store, finds the rest by the filter, and gets each value once',
+  async () => {
+    const story = new Story('large')
+    const [a] = (await story.open(1)) as [SimTab]
+    await story.settle(Promise.all(Array.from({ length: 120 }, (_, i) => a.page.room.store.set(`key-${i}`, i))))
+    const reader = open(a)
+    await story.pass(1_100)
+    expect([rowsOf(reader, 'Store').length, reader.inventory?.keys.total]).toEqual([50, 120])
+    expect(reader.inventory?.keys.rows.filter(({ value }) => value)).toEqual([])
+    expect(rowsOf(reader, 'Limits')).toContain('storeKeys | 120 of 65536 | 0 %')
+    reader.filter = '-99'
+    await story.pass(600)
+    await set(story, a, 'key-99', 'new')
+    await story.pass(600)
+    expect(rowsOf(reader, 'Store')).toEqual([expect.stringMatching(/^key-99 \| "new"/)])
+  },
+)
 
-it('does not wake an idle room, and does not make a page go on alone', async () => {
+it.runIf(isThorough)('does not wake an idle room, and does not make a page go on alone', async () => {
   const story = new Story('only reads', abroad)
   // The leader of two voters goes on alone in any case (M2), so the other one is inspected.
   const [b, a] = [await ready(story, visit(story)), await ready(story, visit(story, { partition: 'continue' }))]
@@ -160,7 +170,7 @@ it('logs links, elections and a merge without names or values, and shows what th
   expect(rowsOf(reader, 'Variables')).toEqual(['draft\nconflict of 2 values | "of b"\n"of a"'])
 })
 
-it('has the events from before it was loaded', async () => {
+it.runIf(isThorough)('has the events from before it was loaded', async () => {
   const story = new Story('late', { registrar: true })
   const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
   const [left, crashed] = [idOf(b), idOf(c)]

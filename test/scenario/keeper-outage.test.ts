@@ -89,7 +89,7 @@ describe('[M7] a room whose keeper is down', () => {
   })
 
   describe.each(['stops', 'crashes'] as const)('since it %s', (how) => {
-    it.each(everyNth([0, 10, 20, 40, 80, 640], 2))(
+    it.each(everyNth([0, 10, 20, 40, 80, 640], 6, 2))(
       '%i ms after a booking began, gives the seat once',
       async (after) => {
         const story = new Outage(`${how} ${after}`)

@@ -8,7 +8,7 @@ import { Story } from './story.js'
 /** The time between two keys, ms. A key has passed two simulated links by then. */
 const keyEvery = 200
 /** The keys before a fault: each instant of a tick and of the next write. */
-const instants = isThorough ? Array.from({ length: 22 }, (_, n) => n + 1) : [1, 4, 12]
+const instants = isThorough ? Array.from({ length: 22 }, (_, n) => n + 1) : [12]
 
 /** Types so many keys, and checks after each that the readers have it. */
 async function type(story: Story, author: Editor, keys: number, ...readers: { toString(): string }[]): Promise<string> {
@@ -79,7 +79,7 @@ describe('while a person types', () => {
     },
   )
 
-  it('the copy for guests, and a page behind the keeper, have each key before the next', async () => {
+  it.runIf(isThorough)('the copy for guests, and a page behind the keeper, have each key before the next', async () => {
     const { story, keeper, ann } = await meeting('behind')
     const browser = story.sim.createBrowser()
     for (const { id } of story.sim.browsers.slice(1, -1)) story.sim.ether.estrange(id, browser.id)
@@ -92,7 +92,7 @@ describe('while a person types', () => {
   })
 })
 
-it('writes 20 s of typing in ten commits, each key within 3 s, and in few messages', async () => {
+it.runIf(isThorough)('writes 20 s of typing in ten commits, each key within 3 s, and in few messages', async () => {
   const { story, keeper, ann, stored } = await meeting('commits')
   const writes = [vi.spyOn(keeper.disk, 'append'), vi.spyOn(keeper.disk, 'replace')]
   const heard = vi.spyOn(peerOf(keeper.tab).connection.channels, 'hear')
@@ -106,7 +106,7 @@ it('writes 20 s of typing in ten commits, each key within 3 s, and in few messag
   expect(heard.mock.calls.length).toBeLessThan(60)
 })
 
-it.each(['has gone', 'sleeps', 'is a tab of the same browser'])(
+it.runIf(isThorough).each(['has gone', 'sleeps', 'is a tab of the same browser'])(
   'holds no key back if the other page %s',
   async (other) => {
     const { story, keeper, ann, bob } = await meeting(other)
@@ -121,7 +121,7 @@ it.each(['has gone', 'sleeps', 'is a tab of the same browser'])(
   },
 )
 
-it('passes typing on every 2 s to a page that has no stream to the author', async () => {
+it.runIf(isThorough)('passes typing on every 2 s to a page that has no stream to the author', async () => {
   const story = new Story('no stream', { registrar: true })
   const [ann, , eve] = (await story.open(1, 1, 1)).map((tab) => new Editor(tab)) as [Editor, Editor, Editor]
   await story.pass(5_000)

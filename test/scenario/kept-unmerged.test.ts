@@ -6,6 +6,7 @@ import { Late } from '../../src/shared/late.js'
 import { encodeValue } from '../../src/shared/value.js'
 import type { Surgery } from '../../src/simulation/doubles/stage.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { abroad, allInOne, get, night, ready, set, visit } from './apart.js'
 import { Story } from './story.js'
 
@@ -67,7 +68,7 @@ describe("[N5] [M7] a keeper's unmerged write", () => {
     await shows(0, ann, cat)
   })
 
-  it('reaches a page whose worker has yet to load its second script', async () => {
+  it.runIf(isThorough)('reaches a page whose worker has yet to load its second script', async () => {
     const { story, ann, shows } = await conflict('late script', { isLate: true })
     await shows(1, ann, await ready(story, visit(story)))
   })
@@ -88,7 +89,7 @@ describe("[N5] [M7] a keeper's unmerged write", () => {
     }
   })
 
-  it('is listed once by the page that wrote it, which can dismiss it for all', async () => {
+  it.runIf(isThorough)('is listed once by the page that wrote it, which can dismiss it for all', async () => {
     const { story, ann, script, keeper, shows, dismissAll } = await conflict('own')
     const back = visit(story, {}, script)
     await allInOne(story, [ann, back])
@@ -122,25 +123,34 @@ describe("[N5] [M7] a keeper's unmerged write", () => {
     expect(storedBy(ann)).toEqual([])
   })
 
-  it('of two keepers is listed once, reaches a third one, and is dismissed also for one that was down', async () => {
-    const { story, ann, kept, shows, dismissAll } = await conflict('several', { keepers: 2 })
-    const [first, second] = kept as [SimTab, SimTab]
-    const third = await ready(story, story.sim.openTab(story.sim.createKeeper()))
-    await shows(1, ann, third)
-    await story.pass(5_000)
-    second.crash()
-    await dismissAll(ann)
-    await shows(0, first, third)
-    await night(story, ann)
-    second.reload()
-    await story.until(() => storedBy(second).length === 0, 5_000, 'the dismissal')
-    expect([first, third].flatMap(storedBy)).toEqual([])
-  })
+  it.runIf(isThorough)(
+    'of two keepers is listed once, reaches a third one, and is dismissed also for one that was down',
+    async () => {
+      const { story, ann, kept, shows, dismissAll } = await conflict('several', { keepers: 2 })
+      const [first, second] = kept as [SimTab, SimTab]
+      const third = await ready(story, story.sim.openTab(story.sim.createKeeper()))
+      await shows(1, ann, third)
+      await story.pass(5_000)
+      second.crash()
+      await dismissAll(ann)
+      await shows(0, first, third)
+      await night(story, ann)
+      second.reload()
+      await story.until(() => storedBy(second).length === 0, 5_000, 'the dismissal')
+      expect([first, third].flatMap(storedBy)).toEqual([])
+    },
+  )
 
-  it.each([
-    [600, 'small', 256],
-    [12, 'x'.repeat(60_000), 4],
-  ])('is one of %i: a page gets a part, and the next one when it has dismissed that', async (count, value, part) => {
+  it.each(
+    everyNth(
+      [
+        [600, 'small', 256],
+        [12, 'x'.repeat(60_000), 4],
+      ] as const,
+      2,
+      1,
+    ),
+  )('is one of %i: a page gets a part, and the next one when it has dismissed that', async (count, value, part) => {
     const keys = Array.from({ length: count }, (_, i) => `key ${i}`)
     const { story, ann, keeper, shows, dismissAll } = await conflict(`${count} writes`, { keys, value })
     const seen: string[] = []
@@ -153,7 +163,7 @@ describe("[N5] [M7] a keeper's unmerged write", () => {
     expect([seen, storedBy(keeper)]).toEqual([keys, []])
   })
 
-  it('is one of many that their writer dismisses at once, just before it leaves', async () => {
+  it.runIf(isThorough)('is one of many that their writer dismisses at once, just before it leaves', async () => {
     const keys = Array.from({ length: 600 }, (_, i) => `key ${i}`)
     const { story, ann, script, keeper, shows, dismissAll } = await conflict('all at once', { keys })
     const back = visit(story, {}, script)
@@ -186,7 +196,7 @@ describe("[N5] [M7] a keeper's unmerged write", () => {
     expect([listOf(ann), listOf(back)]).toMatchObject([[], [{ value: 'second' }]])
   })
 
-  it('reaches a page that has missed the first messages', async () => {
+  it.runIf(isThorough)('reaches a page that has missed the first messages', async () => {
     const { story } = await conflict('lost')
     const lose = vi.spyOn(KeptUnmerged.prototype, 'receive').mockReturnValue(true)
     const bob = await ready(story, visit(story))

@@ -6,7 +6,7 @@ import { storeKeysMax } from '../../src/machine/store/limits.js'
 import { baseVersion } from '../../src/machine/version.js'
 import { encodeValue } from '../../src/shared/value.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { everyNth } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { abroad } from './apart.js'
 import { metricsOf, Story } from './story.js'
 
@@ -36,7 +36,7 @@ const twoKeys = encodeBackup({
 })
 
 describe('[F5] the limit of keys', () => {
-  it.each<[string, (room: Room) => Promise<unknown>]>([
+  const additions: [string, (room: Room) => Promise<unknown>][] = [
     ['writes at once', ({ store }) => Promise.all([store.set('x', 1), store.compareAndSet('y', { revision: 0 }, 1)])],
     ['a booking', (room) => room.calendar('court').book({ start: 0, end: 1 })],
     ['an import', (room) => room.import(twoKeys)],
@@ -47,20 +47,25 @@ describe('[F5] the limit of keys', () => {
         await ballots.propose('x', 1)
       },
     ],
-  ])('rises for %s', async (_, addTwo) => {
+  ]
+
+  it.each(everyNth(additions, 4))('rises for %s', async (_, addTwo) => {
     const { story, room, version } = await nearlyFull(1)
     await story.settle(addTwo(room))
     expect([(await story.settle(room.store.entries())).length, version()]).toEqual([storeKeysMax + 1, baseVersion])
   })
 
-  it.each(everyNth([0, 40, 80], 3, 1))('rises if the leader is cut off %i ms after the first write', async (ms) => {
-    const { story, tabs } = await nearlyFull(0, { browsers: [1, 1, 1] })
-    const leader = story.leaderOf(tabs)
-    const others = tabs.filter((tab) => tab !== leader)
-    const written = Promise.all(others.map(({ page }) => page.room.store.set(page.peerId, 1)))
-    await story.pass(ms)
-    story.cutOff(leader, others)
-    await story.settle(written)
-    expect(others.map((tab) => metricsOf(tab).machineVersion)).toEqual([baseVersion, baseVersion])
-  })
+  it.runIf(isThorough).each(everyNth([0, 40, 80], 3, 1))(
+    'rises if the leader is cut off %i ms after the first write',
+    async (ms) => {
+      const { story, tabs } = await nearlyFull(0, { browsers: [1, 1, 1] })
+      const leader = story.leaderOf(tabs)
+      const others = tabs.filter((tab) => tab !== leader)
+      const written = Promise.all(others.map(({ page }) => page.room.store.set(page.peerId, 1)))
+      await story.pass(ms)
+      story.cutOff(leader, others)
+      await story.settle(written)
+      expect(others.map((tab) => metricsOf(tab).machineVersion)).toEqual([baseVersion, baseVersion])
+    },
+  )
 })

@@ -3,7 +3,7 @@ import type { Lock } from '../../src/client/locks/lock.js'
 import { encodeInstruction } from '../../src/machine/instruction.js'
 import { findSessionOfPeer } from '../../src/machine/session/view.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { everyNth } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 const lease = 4_000
@@ -43,7 +43,7 @@ describe('a lease', () => {
     expect(lock.state).toBe('lost')
   })
 
-  it('[S4] survives when the page is blocked for a shorter time', async () => {
+  it.runIf(isThorough)('[S4] survives when the page is blocked for a shorter time', async () => {
     const story = new Story('blocked briefly', withLease(lease))
     const [, holder, other] = await story.open(3)
     if (!holder || !other) throw new Error('three tabs')
@@ -105,7 +105,7 @@ describe('a lease', () => {
     expect(findSessionOfPeer(record.host.machine, self.peerId)?.session).toBe(session)
   })
 
-  it('[C3] is given in full by a leader that thaws after 20 s', async () => {
+  it.runIf(isThorough)('[C3] is given in full by a leader that thaws after 20 s', async () => {
     // In two browsers, because another tab of its own browser would carry on the leader's log (L4).
     const story = new Story('frozen leader', { ...withLease(lease), registrar: true })
     const { leader, holder, lock } = await twoTabs(story, 1, 1)

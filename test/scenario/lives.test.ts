@@ -2,7 +2,11 @@ import { describe, expect, it } from 'vitest'
 import type { Room } from '../../src/client/room.js'
 import { lifeLockName } from '../../src/shared/life.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { Story } from './story.js'
+
+/** The events between two instants of a sweep. */
+const stride = isThorough ? 1 : 5
 
 /** Lets this many events of the simulation happen. */
 async function step(story: Story, events: number): Promise<void> {
@@ -22,9 +26,9 @@ async function living(story: Story, { browser }: SimTab): Promise<string[]> {
   return peerIds
 }
 
-/** Calls `check` once for each event of a life's start, with a new room that has got so far. */
+/** Calls `check` once for each instant of a life's start, with a new room that has got so far. */
 async function atEachStep(life: string, check: (story: Story, tab: SimTab) => Promise<void>): Promise<void> {
-  for (let events = 0; ; events++) {
+  for (let events = 0; ; events += stride) {
     const story = new Story('interrupted start')
     const tab = story.sim.openTab(story.sim.createBrowser())
     await story.until(() => tab.page.room.status === 'ready')
@@ -112,7 +116,7 @@ it('[L3] a write that a logout has aborted begins no new life', async () => {
 describe('[L3] a lost write at any instant', () => {
   /** The disk of a lone tab aborts one write, after each number of events that follow the start of `use`. */
   async function sweep(use: (room: Room) => Promise<unknown>, check: (story: Story, room: Room) => Promise<void>) {
-    for (let events = 0; events < 40; events++) {
+    for (let events = 0; events < 40; events += stride) {
       const story = new Story('lost write')
       const [tab] = await story.open(1)
       const disk = tab?.browser.disks.get(tab.page.peerId)

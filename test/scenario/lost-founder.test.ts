@@ -6,7 +6,7 @@ import { abroad, allInOne, get, night, ready, set, visit } from './apart.js'
 import { Story } from './story.js'
 
 /** The instants of the death, ms after the call of the first write. The write takes less than the last one. */
-const instants = inTurns([0, 2, 5, 40], range(81, 0, 0.5), 7)
+const instants = inTurns([2], range(81, 0, 0.5), 7)
 
 /** Two founders. One dies during the first write, the other one closes, and a newcomer founds the room again. */
 async function foundedAgain(seed: string, dies: 'leader' | 'follower', after: number) {

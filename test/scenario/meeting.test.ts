@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { abroad, accepted, allInOne, get, lease, lineageOf, resetsOf, set } from './apart.js'
 import { Story, withLease } from './story.js'
 
@@ -114,7 +115,7 @@ describe('[N3] a fork meets the history that it left', () => {
     expect(story.sim.leader?.host.status.configuration.voters).not.toContain(before)
   })
 
-  it('two forks of one room: the one that more peers began continues', async () => {
+  it.runIf(isThorough)('two forks of one room: the one that more peers began continues', async () => {
     const story = new Story('two forks', abroad)
     const tabs = await story.open(1, 1, 1, 1, 1, 1, 1)
     await story.until(() => story.sim.leader?.host.status.configuration.voters.length === 7, 60_000, 'seven voters')

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { isJoint } from '../../src/raft/configuration.js'
 import { type Configuration, emptyConfiguration } from '../../src/raft/entry.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 const lease = 5_000
@@ -59,7 +60,7 @@ describe('[M4] changes of several voters at once', () => {
   })
 
   it('a leader that dies during the change is followed by one that completes it', async () => {
-    for (const seed of ['first', 'second', 'third']) {
+    for (const seed of everyNth(['first', 'second', 'third'], 3)) {
       const story = new Story(`crash in a joint change ${seed}`, abroad)
       const tabs = await story.open(1, 1, 2)
       const leader = story.leaderOf(tabs)
@@ -82,26 +83,29 @@ describe('[M4] changes of several voters at once', () => {
     }
   })
 
-  it.each(['lives', 'dies in the middle'])('all of five browsers vote, and the leader %s', async (fate) => {
-    const story = new Story(`five browsers, the leader ${fate}`, abroad)
-    const tabs = await story.open(1, 1, 1)
-    const leader = story.leaderOf(tabs)
-    const seen = watchVoters(story)
-    const others = [1, 2].map(() => story.sim.openTab(story.sim.createBrowser()))
-    const all = [...tabs, ...others]
-    // Three voters go on alone until the new tab counts as settled.
-    await story.until(() => isJoint(configurationOf(story) ?? emptyConfiguration), 2 * lease, 'a joint configuration')
-    if (fate !== 'lives') leader.crash()
-    const left = all.filter((tab) => tab.isOpen)
-    const waiting = left.map((tab) => story.ask(tab, 'doc', { mode: 'shared' }))
-    await story.until(() => waiting.every(({ value }) => value !== undefined), 2 * lease, 'a lock for everyone')
-    if (!leader.isOpen) leader.reload()
-    await story.until(() => areVoters(story, all), 2 * lease, 'five voters')
-    await story.pass(1)
-    expect(seen.slice(0, 2)).toEqual(['3', '3+5'])
-    expect(seen.at(-1)).toBe('5')
-    expect(seen).not.toContain('4')
-  })
+  it.runIf(isThorough).each(['lives', 'dies in the middle'])(
+    'all of five browsers vote, and the leader %s',
+    async (fate) => {
+      const story = new Story(`five browsers, the leader ${fate}`, abroad)
+      const tabs = await story.open(1, 1, 1)
+      const leader = story.leaderOf(tabs)
+      const seen = watchVoters(story)
+      const others = [1, 2].map(() => story.sim.openTab(story.sim.createBrowser()))
+      const all = [...tabs, ...others]
+      // Three voters go on alone until the new tab counts as settled.
+      await story.until(() => isJoint(configurationOf(story) ?? emptyConfiguration), 2 * lease, 'a joint configuration')
+      if (fate !== 'lives') leader.crash()
+      const left = all.filter((tab) => tab.isOpen)
+      const waiting = left.map((tab) => story.ask(tab, 'doc', { mode: 'shared' }))
+      await story.until(() => waiting.every(({ value }) => value !== undefined), 2 * lease, 'a lock for everyone')
+      if (!leader.isOpen) leader.reload()
+      await story.until(() => areVoters(story, all), 2 * lease, 'five voters')
+      await story.pass(1)
+      expect(seen.slice(0, 2)).toEqual(['3', '3+5'])
+      expect(seen.at(-1)).toBe('5')
+      expect(seen).not.toContain('4')
+    },
+  )
 })
 
 describe('a page that joined as a learner and founded the room', () => {

@@ -1,6 +1,7 @@
 /** `until: 'synced'` in a browser whose first download of the variables is cut off. */
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { abroad, lineageOf, night, ready, visit } from './apart.js'
 import { Story } from './story.js'
 
@@ -26,7 +27,7 @@ async function roomWith(items: number) {
   return { story, member, arrive }
 }
 
-it.each([1, 2])('%i newcomers wait for the only member, whose page loads again', async (count) => {
+it.each(everyNth([1, 2], 2, 1))('%i newcomers wait for the only member, whose page loads again', async (count) => {
   const { story, member, arrive } = await roomWith(400)
   const tabs = [await arrive(), ...(count > 1 ? [await arrive()] : [])]
   const sizes = Promise.all(tabs.map(sizeAtLoad))
@@ -36,21 +37,24 @@ it.each([1, 2])('%i newcomers wait for the only member, whose page loads again',
   expect(await story.settle(sizes, 60_000)).toEqual(tabs.map(() => 400))
 })
 
-it.each(['reloads', 'opens a second tab'].flatMap((act) => ['online', 'away'].map((where) => [act, where])))(
-  'a newcomer sets a variable and %s, while the member is %s',
-  async (act, where) => {
-    const { story, member, arrive } = await roomWith(400)
-    let tab = await arrive()
-    await story.settle(tab.page.room.variable('name').set('Ben'))
-    if (where === 'away') member.close()
-    if (act === 'reloads') tab.reload()
-    else tab = visit(story, options, tab)
-    const size = sizeAtLoad(tab)
-    await story.pass(8_000)
-    if (where === 'away') member.reload()
-    expect(await story.settle(size, 60_000)).toBe(400)
-  },
-)
+it.each(
+  everyNth(
+    ['reloads', 'opens a second tab'].flatMap((act) => ['online', 'away'].map((where) => [act, where])),
+    4,
+    1,
+  ),
+)('a newcomer sets a variable and %s, while the member is %s', async (act, where) => {
+  const { story, member, arrive } = await roomWith(400)
+  let tab = await arrive()
+  await story.settle(tab.page.room.variable('name').set('Ben'))
+  if (where === 'away') member.close()
+  if (act === 'reloads') tab.reload()
+  else tab = visit(story, options, tab)
+  const size = sizeAtLoad(tab)
+  await story.pass(8_000)
+  if (where === 'away') member.reload()
+  expect(await story.settle(size, 60_000)).toBe(400)
+})
 
 it.each([0, 3])(
   'a browser that has caught up with %i variables opens them alone, as the founder does',
@@ -77,7 +81,7 @@ it('a browser that has only greeted a member loads once it founds the room itsel
   expect(await story.settle(sizeAtLoad(visit(story, { ...options, create: true }, first)))).toBe(0)
 })
 
-it('a newcomer that reopens the room alone says why its list does not load', async () => {
+it.runIf(isThorough)('a newcomer that reopens the room alone says why its list does not load', async () => {
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
   onTestFinished(() => warn.mockRestore())
   const { story, member, arrive } = await roomWith(400)

@@ -4,6 +4,7 @@ import { memberLister } from '../../src/client/members.js'
 import type { Observable } from '../../src/index.js'
 import { encodeValue } from '../../src/shared/value.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 async function open(seed: string, snapshotEvery?: number) {
@@ -51,7 +52,7 @@ it('loads from the own copy without a quorum, also after a reload', async () => 
   await story.settle(absent.loaded)
 })
 
-it('ends a watch 5 s after its last subscriber, unless `current` is read without one', async () => {
+it.runIf(isThorough)('ends a watch 5 s after its last subscriber, unless `current` is read without one', async () => {
   const { story, a } = await open('linger')
   const { store } = a.page.room
   const notify = vi.spyOn(a.page.connection, 'notify')
@@ -112,7 +113,7 @@ it('observeAll gives a sorted Map for each change, and leaves the earlier ones a
   expect(seen.slice(-expected.length).map((all) => [...structuredClone(all)])).toEqual(expected)
 })
 
-it('keeps `missing`, `settings`, members and their states while they are unchanged', async () => {
+it.runIf(isThorough)('keeps `missing`, `settings`, members and their states while they are unchanged', async () => {
   const { story, a } = await open('same objects')
   const { room } = a.page
   const { missing, settings } = room

@@ -1,25 +1,35 @@
 import { describe, expect, it } from 'vitest'
 import { keepMs } from '../../src/client/page/network/topology.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { lease, night, Office } from './office.js'
 
 describe("[M9] with voters: 'keepers'", () => {
-  it('a stored room changes over when its keeper next leads, and a page cannot ask for a vote', async () => {
-    const office = new Office('changes over', { voters: 'all' })
-    const [ann] = await office.gather(4)
-    await office.until(() => office.voters.length === 5)
-    await office.stopServer('deploy')
-    office.keeper.browser.voters = 'keepers'
-    office.startServer()
-    await office.pass(5_000)
-    expect(await office.settle(ann.page.room.setRole('voter'), 2 * lease)).toBe('learner')
-    expect(office.voters).toEqual([office.peerOf(office.keeper)])
-  })
+  it.runIf(isThorough)(
+    'a stored room changes over when its keeper next leads, and a page cannot ask for a vote',
+    async () => {
+      const office = new Office('changes over', { voters: 'all' })
+      const [ann] = await office.gather(4)
+      await office.until(() => office.voters.length === 5)
+      await office.stopServer('deploy')
+      office.keeper.browser.voters = 'keepers'
+      office.startServer()
+      await office.pass(5_000)
+      expect(await office.settle(ann.page.room.setRole('voter'), 2 * lease)).toBe('learner')
+      expect(office.voters).toEqual([office.peerOf(office.keeper)])
+    },
+  )
 
-  it.each([
-    ['deploy', 11_000],
-    ['crash', 13_000],
-    ['crash', 22_000],
-  ] as const)('the write of a holder that dials late counts after a %s and %i ms', async (how, late) => {
+  it.each(
+    everyNth(
+      [
+        ['deploy', 11_000],
+        ['crash', 13_000],
+        ['crash', 22_000],
+      ] as const,
+      3,
+      2,
+    ),
+  )('the write of a holder that dials late counts after a %s and %i ms', async (how, late) => {
     const office = new Office(`holder ${how}`)
     const [ann, bob] = await office.gather(2)
     const lock = await office.acquire(ann, 'summary')
@@ -38,7 +48,7 @@ describe("[M9] with voters: 'keepers'", () => {
     expect(saved.error).toBeUndefined()
   })
 
-  it("a room that a running keeper opens again frees a sleeper's lock after one lease", async () => {
+  it.runIf(isThorough)("a room that a running keeper opens again frees a sleeper's lock after one lease", async () => {
     const office = new Office('opens again')
     office.keeper.browser.startedAt = office.keeper.page.thread.clock.now()
     const [ann] = await office.gather(1)
@@ -75,22 +85,25 @@ describe("[M9] with voters: 'keepers'", () => {
     await office.until(() => office.voters.join() === office.peerOf(office.keeper))
   })
 
-  it.each(['crashes', 'leaves'])('three keepers go on when their leader %s, and no page gets its seat', async (how) => {
-    const office = new Office(`three ${how}`)
-    const [ann] = await office.gather(2)
-    const others = [office.addKeeper(), office.addKeeper()]
-    await office.until(() => office.voters.length === 3)
-    await office.write(ann, 'before')
-    if (how === 'leaves') await office.settle(office.keeper.page.room.leave())
-    office.keeper.crash()
-    await office.acquire(ann, 'summary')
-    await office.pass(3 * lease)
-    expect(office.sim.leader?.host.status.configuration.voters).toEqual(others.map(({ page }) => page.peerId).sort())
-  })
+  it.each(everyNth(['crashes', 'leaves'], 2))(
+    'three keepers go on when their leader %s, and no page gets its seat',
+    async (how) => {
+      const office = new Office(`three ${how}`)
+      const [ann] = await office.gather(2)
+      const others = [office.addKeeper(), office.addKeeper()]
+      await office.until(() => office.voters.length === 3)
+      await office.write(ann, 'before')
+      if (how === 'leaves') await office.settle(office.keeper.page.room.leave())
+      office.keeper.crash()
+      await office.acquire(ann, 'summary')
+      await office.pass(3 * lease)
+      expect(office.sim.leader?.host.status.configuration.voters).toEqual(others.map(({ page }) => page.peerId).sort())
+    },
+  )
 })
 
 describe('[M10] pages whose only voter is a keeper', () => {
-  it.each(['deploy', 'crash'] as const)(
+  it.each(everyNth(['deploy', 'crash'] as const, 2, 1))(
     'share variables after a %s, and all go on after one recover()',
     async (how) => {
       const office = new Office(`linked ${how}`)

@@ -124,7 +124,7 @@ describe.each(hows)('[S11] after a $how of the holder the next try is number $tr
     return { story, tabs, tab }
   }
 
-  it.each(everyNth(seats, 2))(
+  it.each(everyNth(seats, 10, 8))(
     'when no goodbye arrives and tab $holder of $room loads again',
     async ({ room, holder }) => {
       const { story, tab } = await begin('unheard', room, holder, 1)
@@ -134,16 +134,19 @@ describe.each(hows)('[S11] after a $how of the holder the next try is number $tr
     },
   )
 
-  it.each(seats.filter(({ room }) => room.length === 1 && room[0] !== 1))(
-    'when no goodbye of tab $holder of $room arrives, and another tab goes on',
-    async ({ room, holder }) => {
-      const { story, tabs, tab } = await begin('survivor', room, holder, 1)
-      tab[how]()
-      expect((await take(story, tabs.find((other) => other !== tab) as SimTab)).tries).toBe(tries)
-    },
-  )
+  it.each(
+    everyNth(
+      seats.filter(({ room }) => room.length === 1 && room[0] !== 1),
+      5,
+      2,
+    ),
+  )('when no goodbye of tab $holder of $room arrives, and another tab goes on', async ({ room, holder }) => {
+    const { story, tabs, tab } = await begin('survivor', room, holder, 1)
+    tab[how]()
+    expect((await take(story, tabs.find((other) => other !== tab) as SimTab)).tries).toBe(tries)
+  })
 
-  it.each(everyNth(seats, 2, 1))(
+  it.each(everyNth(seats, 10, 3))(
     'when all of $room end at once, tab $holder too, and come back',
     async ({ room, holder }) => {
       const { story, tabs, tab } = await begin('all', room, holder, 0)
@@ -156,7 +159,7 @@ describe.each(hows)('[S11] after a $how of the holder the next try is number $tr
     },
   )
 
-  it.each([[[1]], [[3]], [[1, 1, 1]]])(
+  it.each(everyNth([[[1]], [[3]], [[1, 1, 1]]], 3))(
     'when the next page in %j is reloaded at any instant of its start',
     async (room) => {
       for (let after = 0; after <= 300; after += isThorough ? 10 : 90) {
@@ -171,17 +174,20 @@ describe.each(hows)('[S11] after a $how of the holder the next try is number $tr
   )
 })
 
-it('[S11] a leader that heard the goodbye without a quorum needs no note when the next life brings one', async () => {
-  const story = new Story('heard', { registrar: true })
-  const tabs = await story.open(1, 1, 1)
-  const leader = story.leaderOf(tabs)
-  const [tab, third] = tabs.filter((other) => other !== leader) as [SimTab, SimTab]
-  await work(story, tab)
-  third.crash()
-  await story.pass(1_500)
-  tab.close()
-  tab.browser.notes.stored.clear()
-  await story.pass(5_000)
-  tab.reload()
-  expect((await take(story, tab)).tries).toBe(1)
-})
+it.runIf(isThorough)(
+  '[S11] a leader that heard the goodbye without a quorum needs no note when the next life brings one',
+  async () => {
+    const story = new Story('heard', { registrar: true })
+    const tabs = await story.open(1, 1, 1)
+    const leader = story.leaderOf(tabs)
+    const [tab, third] = tabs.filter((other) => other !== leader) as [SimTab, SimTab]
+    await work(story, tab)
+    third.crash()
+    await story.pass(1_500)
+    tab.close()
+    tab.browser.notes.stored.clear()
+    await story.pass(5_000)
+    tab.reload()
+    expect((await take(story, tab)).tries).toBe(1)
+  },
+)

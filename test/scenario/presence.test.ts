@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { Story } from './story.js'
 
 const abroad = { registrar: true }
@@ -87,7 +88,7 @@ describe('presence', () => {
     await allSee(story, tabs, states, tabs, 10_000)
   })
 
-  it('wakes no idle room, and all members stay visible there', async () => {
+  it.runIf(isThorough)('wakes no idle room, and all members stay visible there', async () => {
     const story = new Story('idle', abroad)
     const tabs = await story.open(1, 1, 1, 1, 1, 1, 1, 1)
     const states = declareAll(tabs, (i) => i)

@@ -1,6 +1,7 @@
 /** Two browsers that cannot connect, and the peers that relay between them (F4, M5). */
 import { expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { Story } from './story.js'
 
 /** Three browsers, all voters. The first and the second never connect. */
@@ -88,7 +89,7 @@ it('[F4][M1] when the relay closes, its goodbye does not count for the peer behi
   expect(waits.at).toBeNull()
 })
 
-it.each(['leads', 'follows'])(
+it.runIf(isThorough).each(['leads', 'follows'])(
   '[F4][M1] the relay passes on the goodbye of a peer behind it: one that %s is closed',
   { timeout: 60_000 },
   async (role) => {

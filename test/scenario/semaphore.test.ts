@@ -8,6 +8,7 @@ import type { Permit } from '../../src/client/semaphore/permit.js'
 import type { AcquireOptions } from '../../src/client/semaphore/semaphore.js'
 import { readCounter } from '../../src/machine/counter/counter.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { Story, type Watched, withLease } from './story.js'
 
 const lease = 4_000
@@ -49,25 +50,28 @@ describe('a semaphore', () => {
     expect(next.value?.id).toBeGreaterThan(gone.id)
   })
 
-  it('[S4] passes on the permits of a holder that is cut off after its lease, and the holder knows that by itself', async () => {
-    const { story, leader, first, second } = await three('cut off')
-    const permit = await acquire(story, first, 2)
-    const next = ask(story, second, 2)
-    await story.pass(1_000)
-    const at = story.now
-    story.cutOff(first, [leader, second])
-    let unsureAt: number | null = null
-    await story.until(() => {
-      if (permit.state !== 'held') unsureAt ??= story.now
-      return next.at !== null
-    }, 2 * lease)
-    expect(unsureAt).not.toBeNull()
-    expect(unsureAt ?? Number.POSITIVE_INFINITY).toBeLessThan(next.at ?? 0)
-    expect((next.at ?? 0) - at).toBeGreaterThan(lease - 1_100)
-    story.heal()
-    await story.until(() => permit.state === 'lost')
-    expect(next.value?.state).toBe('held')
-  })
+  it.runIf(isThorough)(
+    '[S4] passes on the permits of a holder that is cut off after its lease, and the holder knows that by itself',
+    async () => {
+      const { story, leader, first, second } = await three('cut off')
+      const permit = await acquire(story, first, 2)
+      const next = ask(story, second, 2)
+      await story.pass(1_000)
+      const at = story.now
+      story.cutOff(first, [leader, second])
+      let unsureAt: number | null = null
+      await story.until(() => {
+        if (permit.state !== 'held') unsureAt ??= story.now
+        return next.at !== null
+      }, 2 * lease)
+      expect(unsureAt).not.toBeNull()
+      expect(unsureAt ?? Number.POSITIVE_INFINITY).toBeLessThan(next.at ?? 0)
+      expect((next.at ?? 0) - at).toBeGreaterThan(lease - 1_100)
+      story.heal()
+      await story.until(() => permit.state === 'lost')
+      expect(next.value?.state).toBe('held')
+    },
+  )
 
   it("[S3] ends a lease that is shorter than the session's by itself", async () => {
     const { story, first, second } = await three('short lease')
@@ -99,7 +103,7 @@ describe('a semaphore', () => {
     expect((next.at ?? 0) - at).toBeLessThan(500)
   })
 
-  it('[S9] keeps no permit for a request that is cancelled while it is granted', async () => {
+  it.runIf(isThorough)('[S9] keeps no permit for a request that is cancelled while it is granted', async () => {
     const { story, leader, first, second } = await three('cancel')
     for (let delay = 0; delay < 4; delay += 0.5) {
       const held = await acquire(story, leader, 2)
@@ -118,7 +122,7 @@ describe('a semaphore', () => {
     }
   })
 
-  it('[S10] keeps the permits and requests of a peer that receives a snapshot', async () => {
+  it.runIf(isThorough)('[S10] keeps the permits and requests of a peer that receives a snapshot', async () => {
     const story = new Story('permits in a snapshot', withLease(60_000, 20))
     const tabs = await story.open(3)
     const leader = story.leaderOf(tabs)

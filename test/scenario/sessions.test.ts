@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { findSessionOfPeer } from '../../src/machine/session/view.js'
 import { fairWeather } from '../../src/simulation/doubles/network.js'
+import { isThorough } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 describe('a session', () => {
@@ -97,7 +98,7 @@ describe('a session', () => {
     }
   })
 
-  it('[S10] keeps the locks and requests of a peer that receives a snapshot', async () => {
+  it.runIf(isThorough)('[S10] keeps the locks and requests of a peer that receives a snapshot', async () => {
     const story = new Story('snapshot', withLease(60_000, 20))
     const tabs = await story.open(3)
     const leader = story.leaderOf(tabs)

@@ -24,7 +24,7 @@ async function begin(seed: string) {
   return { story, holder, others, lock, isTaken, reloadLeader }
 }
 
-it.each(isThorough ? [4_000, 6_000, 9_000] : [6_000])(
+it.runIf(isThorough).each([4_000, 6_000, 9_000])(
   "[S14] a silent holder's lock passes on while leaders reload every %i ms",
   async (ms) => {
     const { story, holder, others, lock, isTaken, reloadLeader } = await begin(`reloads ${ms}`)
@@ -50,7 +50,7 @@ it.each(returns)('[S14] a holder that is heard %i ms into a term has a whole lea
   expect(await isTaken()).toBe(true)
 })
 
-it('[S14] a record does not count once a later leader has heard the holder', async () => {
+it.runIf(isThorough)('[S14] a record does not count once a later leader has heard the holder', async () => {
   const { story, holder, others, lock, isTaken, reloadLeader } = await begin('heard later')
   story.cutOff(holder, others)
   await reloadLeader(6_000)

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Clock } from '../../src/shared/instant.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 const lease = 4_000
@@ -70,12 +70,18 @@ describe('[C2][C3] a device that sleeps', () => {
     },
   )
 
-  it.each([
-    ['performance.now counts it', true, {}, ['unsure', 'unsure', 'unsure']],
-    ['performance.now stands still', false, {}, ['unsure', 'unsure', 'unsure']],
-    // A single clock is the planted bug.
-    ['it would be deceived by one clock alone', false, { pageClock: monotonicOnly }, ['held', 'held', 'held']],
-  ])('and holds a lock is not certain of it in its first line: %s', async (title, countsSleep, surgery, states) => {
+  it.each(
+    everyNth(
+      [
+        ['performance.now counts it', true, {}, ['unsure', 'unsure', 'unsure']],
+        ['performance.now stands still', false, {}, ['unsure', 'unsure', 'unsure']],
+        // A single clock is the planted bug.
+        ['it would be deceived by one clock alone', false, { pageClock: monotonicOnly }, ['held', 'held', 'held']],
+      ] as const,
+      3,
+      1,
+    ),
+  )('and holds a lock is not certain of it in its first line: %s', async (title, countsSleep, surgery, states) => {
     const story = new Story(title, { registrar: true, surgery, ...withLease(lease) })
     const firsts: (string | null)[] = []
     const tabs: SimTab[] = []
@@ -143,7 +149,7 @@ describe('[C2][C3] a device that sleeps', () => {
     await story.until(() => tabs.every((tab) => tab.page.room.status === 'ready'), minute)
   })
 
-  it.each([1, 2, 3])('with the whole room, where the leader wakes first (%i)', async (seed) => {
+  it.each(everyNth([1, 2, 3], 3))('with the whole room, where the leader wakes first (%i)', async (seed) => {
     const { story, tabs, leader, one, two } = await room(`leader wakes first ${seed}`)
     const lock = await story.acquire(one, 'doc')
     sleep(story, [leader], minute)
@@ -158,14 +164,20 @@ describe('[C2][C3] a device that sleeps', () => {
 })
 
 describe('[C2][C3] timers that fire late', () => {
-  it.each([
-    ['one follower', 1_000],
-    ['one follower', 60_000],
-    ['the leader', 1_000],
-    ['the leader', 60_000],
-    ['all', 1_000],
-    ['all', 60_000],
-  ])('of %s, every %i ms: no page holds a lock that it is not certain of, and all calls work', async (who, grain) => {
+  it.each(
+    everyNth(
+      [
+        ['one follower', 1_000],
+        ['one follower', 60_000],
+        ['the leader', 1_000],
+        ['the leader', 60_000],
+        ['all', 1_000],
+        ['all', 60_000],
+      ] as const,
+      6,
+      5,
+    ),
+  )('of %s, every %i ms: no page holds a lock that it is not certain of, and all calls work', async (who, grain) => {
     const { story, tabs, leader, one, two } = await room(`clamped ${who} ${grain}`)
     const clamped = who === 'all' ? tabs : [who === 'the leader' ? leader : one]
     const term = termOf(story)

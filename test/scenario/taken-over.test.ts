@@ -1,6 +1,7 @@
 /** A page that stands still believes in its locks for their lease, also while another tab runs its log. */
 import { describe, expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 const lease = 30_000
@@ -35,13 +36,15 @@ async function openBeside(story: Story, tab: SimTab): Promise<SimTab> {
 }
 
 describe('[L2][L4][S4] the lock of a page that stands still is free only after its lease', () => {
-  it.each<[string, (story: Story, other: SimTab) => unknown]>([
+  const events: [string, (story: Story, other: SimTab) => unknown][] = [
     ['the room has removed the resident', (story) => story.pass(3_000)],
     ['a tab opens while the resident runs', () => {}],
     ['the tab with the resident closes', (_story, other) => other.close()],
     ['the tab with the resident crashes', (_story, other) => other.crash()],
     ['the tab with the resident reloads', (_story, other) => other.reload()],
-  ])('%s', async (title, happen) => {
+  ]
+
+  it.each(everyNth(events, 5, 3))('%s', async (title, happen) => {
     const { story, other, lock } = await takenOver(title)
     await happen(story, other)
     const next = await openBeside(story, other)

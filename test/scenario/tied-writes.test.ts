@@ -1,7 +1,7 @@
 /** The keys of one transaction stay consistent through a merge, and carried writes keep their order. */
 import { describe, expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { inTurns, isThorough, range } from '../thorough.js'
+import { everyNth, inTurns, isThorough, range } from '../thorough.js'
 import { abroad, allInOne, get, lease, ready, set, storeOf, visit } from './apart.js'
 import { Story, withLease } from './story.js'
 
@@ -40,22 +40,29 @@ async function keysByRevision(story: Story, tab: SimTab, prefix: string): Promis
 }
 
 describe('[N4] a transaction whose key a later write has replaced', () => {
-  it.each(['at once', 'after a reload', 'after a snapshot and a reload'])('is listed whole %s', async (when) => {
-    const { story, office, ann, move, meet } = await apart(when, ['draft'], when.includes('snapshot') ? 20 : undefined)
-    await move('draft', 'final')
-    await set(story, ann, 'final', 'edited')
-    for (let i = 0; i < 30; i++) await set(story, ann, 'note', `${i}`)
-    if (when.includes('reload')) {
-      ann.reload()
-      await ready(story, ann)
-    }
-    await set(story, office, 'title', 'new')
-    await meet()
-    expect(await storeOf(story, office)).toEqual({ title: 'new', draft: 'old', note: '29' })
-    expect(listedBy(ann)).toEqual(['deletion draft conditional', 'key final conditional'])
-  })
+  it.each(everyNth(['at once', 'after a reload', 'after a snapshot and a reload'], 3, 2))(
+    'is listed whole %s',
+    async (when) => {
+      const { story, office, ann, move, meet } = await apart(
+        when,
+        ['draft'],
+        when.includes('snapshot') ? 20 : undefined,
+      )
+      await move('draft', 'final')
+      await set(story, ann, 'final', 'edited')
+      for (let i = 0; i < 30; i++) await set(story, ann, 'note', `${i}`)
+      if (when.includes('reload')) {
+        ann.reload()
+        await ready(story, ann)
+      }
+      await set(story, office, 'title', 'new')
+      await meet()
+      expect(await storeOf(story, office)).toEqual({ title: 'new', draft: 'old', note: '29' })
+      expect(listedBy(ann)).toEqual(['deletion draft conditional', 'key final conditional'])
+    },
+  )
 
-  it('is carried with 200 others that share its index', async () => {
+  it.runIf(isThorough)('is carried with 200 others that share its index', async () => {
     const { story, office, ann, meet } = await apart('index')
     const add = (i: number) =>
       ann.page.room.store.transact({
@@ -96,15 +103,20 @@ describe('[N4] notes that share an index, with more bytes than a transaction tak
     return { ...room, copied, begin, meet }
   }
 
-  it.each([[150, 2_000], isThorough ? [250, 65_000] : [20, 65_000]])(
-    'are carried: %i of %i bytes',
-    { timeout: 120_000 },
-    async (count, bytes) => {
-      const { story, office, ann, copied, meet } = await withNotes(count, bytes)
-      await meet()
-      expect([copied().length, await get(story, office, 'notes'), listedBy(ann)]).toEqual([count, count, []])
-    },
-  )
+  it.each(
+    everyNth(
+      [
+        [150, 2_000],
+        [20, 65_000],
+        [250, 65_000],
+      ] as const,
+      3,
+    ),
+  )('are carried: %i of %i bytes', { timeout: 120_000 }, async (count, bytes) => {
+    const { story, office, ann, copied, meet } = await withNotes(count, bytes)
+    await meet()
+    expect([copied().length, await get(story, office, 'notes'), listedBy(ann)]).toEqual([count, count, []])
+  })
 
   it.runIf(isThorough)(
     'cross a slow line once each way, while the other group keeps its lock',
@@ -128,7 +140,7 @@ describe('[N4] notes that share an index, with more bytes than a transaction tak
   /** From the end of Ann's history until after the carry, ms. */
   const instants = inTurns([0, 300, 450, 1_000], range(40, 0, 25), 5)
 
-  it('are all there or all missing, whenever their page crashes', { timeout: 120_000 }, async () => {
+  it.runIf(isThorough)('are all there or all missing, whenever their page crashes', { timeout: 120_000 }, async () => {
     const counts = new Set<number>()
     for (const instant of instants) {
       const { story, office, ann, copied, begin, meet } = await withNotes(150, 2_000)
@@ -201,7 +213,7 @@ describe('[N4] a carry of 1 MB', () => {
   })
 
   it('splits no transaction, whenever its page crashes', { timeout: 120_000 }, async () => {
-    for (const entries of instants) {
+    for (const entries of isThorough ? instants : [8, 16]) {
       const result = await merge(entries, async ({ story, office, ann }) => {
         ann.crash()
         await story.pass(1_000)
@@ -215,8 +227,8 @@ describe('[N4] a carry of 1 MB', () => {
 })
 
 describe('[N4] carried writes', () => {
-  it.each([
-    ['set', isThorough ? 2_000 : 1_100, 2_000],
+  it.runIf(isThorough).each([
+    ['set', 2_000, 2_000],
     ['compareAndSet', 200, 10_000],
   ] as const)('of `%s` keep their order', { timeout: 120_000 }, async (call, count, within) => {
     const { story, office, ann, connect } = await apart(`order of ${call}`)

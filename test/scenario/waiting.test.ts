@@ -3,6 +3,7 @@ import { describe, expect, it, vi } from 'vitest'
 import type { Waiting } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { createRepeatingNetwork } from '../../src/testing/test-repeating.js'
+import { isThorough } from '../thorough.js'
 import { abroad, accepted, allInOne, lease, lineageOf, night, ready, set, storeOf, visit } from './apart.js'
 import { Story } from './story.js'
 
@@ -27,7 +28,7 @@ async function pair(seed: string, options: Parameters<typeof visit>[1] = {}) {
 }
 
 describe('[N6] a page says why it waits', () => {
-  it('does not blame absent members for a worker that was slow to load', async () => {
+  it.runIf(isThorough)('does not blame absent members for a worker that was slow to load', async () => {
     const { story } = await pair('slow worker')
     story.sim.registrar?.goDown()
     const { heard, onWaiting } = listening()
@@ -67,7 +68,7 @@ describe('[N6] a page says why it waits', () => {
     expect(warn.mock.calls).toEqual([])
   })
 
-  it('warns once on the console without onWaiting, and only while a call waits', async () => {
+  it.runIf(isThorough)('warns once on the console without onWaiting, and only while a call waits', async () => {
     const { story, a, b } = await pair('console')
     a.crash()
     await story.pass(10_000)
@@ -182,7 +183,7 @@ describe("[N6] partition: 'continue'", () => {
     expect(await storeOf(story, a)).toEqual({ a: 'of a', b: 'of b', c: 'of c' })
   })
 
-  it('gives signaling time to answer after a worker that was slow to load', async () => {
+  it.runIf(isThorough)('gives signaling time to answer after a worker that was slow to load', async () => {
     const { story, a } = await pair('slow line')
     story.sim.registrar?.goDown()
     const late = visit(story, continuing)

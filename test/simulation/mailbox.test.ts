@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { inTurns, range } from '../thorough.js'
+import { inTurns, isThorough, range } from '../thorough.js'
 import { runNights } from './nights/nights.js'
 
 /** A seed takes one to three seconds of one core, and more with a game. */
@@ -18,7 +18,7 @@ it.each(inTurns([2], weeks, 7))('[X11] the same holds with changes in week %i', 
   expect(violation, `replay: npm run soak -- --nights --mailbox --box changes --seed ${seed} --trace`).toBeNull()
 })
 
-it('[X2][X3] people who come in turn share one room, and the seed repeats their week', async () => {
+it.runIf(isThorough)('[X2][X3] people who come in turn share one room, and the seed repeats their week', async () => {
   const { violation, mailed, hash } = await runNights(5, { mailbox: 'turns' })
   expect(violation, 'replay: npm run soak -- --nights --turns --seed 5 --trace').toBeNull()
   expect(mailed).toBeGreaterThan(0)

@@ -3,8 +3,8 @@ import { inTurns, isFull, isThorough, range } from '../thorough.js'
 import { runNights } from './nights/nights.js'
 
 /** A seed takes one to three seconds of one core, and up to ten with guests. Planted bugs need week 7. */
-const inCi = [5, 7, 8]
-const seeds = inTurns(inCi, range(200, 1), 9)
+const fixed = isThorough ? [5, 7, 8] : [7]
+const seeds = inTurns(fixed, range(200, 1), 9)
 let merged = 0
 
 it.each(seeds)('[N4][N5] no acknowledged write, deletion or action disappears in week %i', async (seed) => {
@@ -15,7 +15,7 @@ it.each(seeds)('[N4][N5] no acknowledged write, deletion or action disappears in
 })
 
 it('these weeks had merges with conflicts', () => {
-  expect(merged).toBeGreaterThan((isFull ? seeds : inCi).length / 2)
+  expect(merged).toBeGreaterThan((isFull ? seeds : fixed).length / 2)
 })
 
 it.runIf(isThorough)('[U10] guests play in a week, and its seed repeats it', async () => {
@@ -25,7 +25,7 @@ it.runIf(isThorough)('[U10] guests play in a week, and its seed repeats it', asy
   expect((await runNights(1, { guests: true })).hash).toBe(first.hash)
 })
 
-it.each(seeds.slice(0, seeds.length / 2))(
+it.runIf(isThorough).each(seeds.slice(0, seeds.length / 2))(
   "[N11][N12] pages with 'reopen' keep their promise and each write in week %i",
   async (seed) => {
     const { violation } = await runNights(seed, { reopens: true })

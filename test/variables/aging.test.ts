@@ -6,6 +6,7 @@ import { valuesOf, Writer } from '../../src/replica/test-replicas.js'
 import { MemoryVariables } from '../../src/storage/memory-variables.js'
 import { isInHistory } from '../released/builds.js'
 import { loadReleasedVariables } from '../released/variables.js'
+import { isThorough } from '../thorough.js'
 import { Browser, copyOf, type Options, Page, Room, Tab } from './world.js'
 
 /** Stays open until its worker has answered the claim. */
@@ -46,7 +47,7 @@ async function twoOf(disk: MemoryVariables, options: Options = {}): Promise<[Roo
   return [room, await open(browsers[0], options.released !== undefined), await open(browsers[1])]
 }
 
-it('[V1] a write to the disk of an old room handles only the authors that take part', async () => {
+it.runIf(isThorough)('[V1] a write to the disk of an old room handles only the authors that take part', async () => {
   const disk = await agedDisk(4_096, () => 'x')
   const [, tab] = await twoOf(disk)
   const exchange = vi.spyOn(tab.browser.disk, 'exchange')
@@ -111,7 +112,7 @@ describe('[V2] an author', () => {
 })
 
 describe('[V3] after 4,096 page loads', () => {
-  it.each([
+  it.runIf(isThorough).each([
     ['each with an author, of one variable', () => 'x', false],
     ['each with an author and a variable', (load: number) => (load === 7 ? 'x' : `item ${load}`), false],
     ['of one author, each with a variable', (load: number) => (load === 7 ? 'x' : `item ${load}`), true],
