@@ -87,7 +87,8 @@ export const mainFiles: readonly string[] = [
 
 /** The files of Vitest and Playwright that only `npm run test:all` runs. One line here takes a file out of CI. */
 export const onlyInAllFiles: readonly string[] = [
-  // Further builds of the first visit that `first-visit.test.ts` shows.
+  // Further builds of the first visit that `first-visit.test.ts` shows, and further layouts of the bar.
+  'test/package/bar-layouts.test.ts',
   'test/package/first-builds.test.ts',
   // They test the checkers, and not the product.
   'test/browser-chaos/judge.test.ts',

@@ -133,7 +133,7 @@ it.each(everyNth(['open', 'private'], 2, 1))(
   busy,
 )
 
-it(
+it.runIf(isThorough)(
   'a script that inserts 5,000 letters and leaves has them stored',
   async () => {
     const { line: url } = await startKeeper('script')

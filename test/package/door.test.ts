@@ -77,24 +77,27 @@ it('a replaced link keeps content, names, seats and versions, and the old one sa
   await expect(tablet).toHaveURL(waiting(second))
 })
 
-it.skipIf(process.platform === 'win32')('a killed browser keeps its new link, until she removes the room', async () => {
-  const { first, enter, open, startBrowser } = await begin()
-  const context = await startBrowser('killed')
-  const browser = await stoppable(context)
-  const link = await replaceLink(await enter('Ben', first, context))
-  await browser.kill()
+it.runIf(isThorough && process.platform !== 'win32')(
+  'a killed browser keeps its new link, until she removes the room',
+  async () => {
+    const { first, enter, open, startBrowser } = await begin()
+    const context = await startBrowser('killed')
+    const browser = await stoppable(context)
+    const link = await replaceLink(await enter('Ben', first, context))
+    await browser.kill()
 
-  const ben = await open(first, await startBrowser('killed'))
-  await expect(ben).toHaveURL(link)
-  await hasTitle(ben, 'Plans')
-  await saved(ben)
+    const ben = await open(first, await startBrowser('killed'))
+    await expect(ben).toHaveURL(link)
+    await hasTitle(ben, 'Plans')
+    await saved(ben)
 
-  await ben.evaluate(() => app.forgetRoom(room, { acceptDataLoss: true }))
-  await expect(ben.evaluate(() => app.replaceLink(room))).rejects.toThrow('RoomLeftError')
-  await ben.goto('about:blank')
-  await ben.goto(first)
-  await isTold(ben)
-})
+    await ben.evaluate(() => app.forgetRoom(room, { acceptDataLoss: true }))
+    await expect(ben.evaluate(() => app.replaceLink(room))).rejects.toThrow('RoomLeftError')
+    await ben.goto('about:blank')
+    await ben.goto(first)
+    await isTold(ben)
+  },
+)
 
 it.runIf(isThorough)(
   'her status does not quote the refusal of an upload under way, and the observable link follows',
@@ -196,44 +199,47 @@ it('no typed letter is lost while the link is replaced, and the address bar take
   await expect(ben.getByLabel('Text')).toHaveValue(words)
 })
 
-it('a tab that closes before the answer locks no member out, and of two members one wins', async () => {
-  const { ann, first, home, enter, open } = await begin()
-  const context = ann.context()
-  await ann.routeWebSocket(/./, () => {})
-  await ann.reload()
-  const answered = new Promise((resolve) =>
-    ann.route(/comity-mailbox/, (route) =>
-      isPassRequest(route.request().postData()) ? route.fetch().then(resolve) : route.continue(),
-    ),
-  )
-  await askToReplace(ann)
-  await press(ann, 'Replace it')
-  await answered
-  await ann.close()
-  const again = await open(home, context)
-  const link = await newLinkOf(again)
-  expect(link).not.toBe(first)
+it.runIf(isThorough)(
+  'a tab that closes before the answer locks no member out, and of two members one wins',
+  async () => {
+    const { ann, first, home, enter, open } = await begin()
+    const context = ann.context()
+    await ann.routeWebSocket(/./, () => {})
+    await ann.reload()
+    const answered = new Promise((resolve) =>
+      ann.route(/comity-mailbox/, (route) =>
+        isPassRequest(route.request().postData()) ? route.fetch().then(resolve) : route.continue(),
+      ),
+    )
+    await askToReplace(ann)
+    await press(ann, 'Replace it')
+    await answered
+    await ann.close()
+    const again = await open(home, context)
+    const link = await newLinkOf(again)
+    expect(link).not.toBe(first)
 
-  const pages = [again, await enter('Ben', link)]
-  const held: (() => Promise<void>)[] = []
-  for (const page of pages)
-    await page.route(/comity-mailbox/, async (route) => {
-      if (!isPassRequest(route.request().postData())) return route.continue()
-      if (held.length === 2) await route.continue()
-      else if (held.push(() => route.continue()) === 2) await Promise.all(held.map((send) => send()))
-    })
-  const outcomes = await Promise.all(
-    pages.map((page) => page.evaluate(() => app.replaceLink(room).catch(({ reason }) => reason as string))),
-  )
-  const loser = pages[outcomes.indexOf('user')] as Page
-  await isTold(loser)
-  await Promise.all([loser.waitForEvent('load'), paste(loser, outcomes.find((one) => one !== 'user') as string)])
-  await hasTitle(loser, 'Plans')
+    const pages = [again, await enter('Ben', link)]
+    const held: (() => Promise<void>)[] = []
+    for (const page of pages)
+      await page.route(/comity-mailbox/, async (route) => {
+        if (!isPassRequest(route.request().postData())) return route.continue()
+        if (held.length === 2) await route.continue()
+        else if (held.push(() => route.continue()) === 2) await Promise.all(held.map((send) => send()))
+      })
+    const outcomes = await Promise.all(
+      pages.map((page) => page.evaluate(() => app.replaceLink(room).catch(({ reason }) => reason as string))),
+    )
+    const loser = pages[outcomes.indexOf('user')] as Page
+    await isTold(loser)
+    await Promise.all([loser.waitForEvent('load'), paste(loser, outcomes.find((one) => one !== 'user') as string)])
+    await hasTitle(loser, 'Plans')
 
-  // The manual's sample.
-  expect(await loser.evaluate('replaceAndDelete()')).toMatch(/#invite=[\da-f]{40}-[\da-f]{32}$/)
-  await isTold(loser, 'This room was deleted for everyone')
-})
+    // The manual's sample.
+    expect(await loser.evaluate('replaceAndDelete()')).toMatch(/#invite=[\da-f]{40}-[\da-f]{32}$/)
+    await isTold(loser, 'This room was deleted for everyone')
+  },
+)
 
 it('a deleted room leaves no content on the server, and its members go on in a copy', async () => {
   const { ann, first, enter, open, sizes } = await begin()
@@ -288,7 +294,7 @@ it('a deleted room leaves no content on the server, and its members go on in a c
   await expect(original).toContainText('This may be the last copy')
 })
 
-it('a copy has the work that a shut-out member could not send', async () => {
+it.runIf(isThorough)('a copy has the work that a shut-out member could not send', async () => {
   const { ann, first, enter } = await begin()
   const eve = await enter('Eve', first)
   await ann.goto('about:blank')

@@ -1,6 +1,8 @@
 /** A first visit to a Yjs text, a variable and a game in a room of `roomsOf`, with the script that the plugin puts into the page. */
+
 import type { BrowserContext, Page } from '@playwright/test'
 import { it } from 'vitest'
+import { everyNth } from '../thorough.js'
 import { atRest, expect, holdBack, saved, visit } from './first-visit-app.js'
 import { serveApp } from './served-app.js'
 
@@ -126,7 +128,7 @@ it('[R4] variables and a game show from the copy, and what she does on it meets 
   expect(await bo.evaluate('[seen.slice(seen.indexOf("Trip 2")), title.versions.length]')).toEqual([['Trip 2'], 1])
 })
 
-it.each(['a first visit', 'a return'])(
+it.each(everyNth(['a first visit', 'a return'], 2, 1))(
   '[R4] %s replaces the variables of the copy before its worker runs',
   async (how) => {
     const [ann, context] = [await annsRoom(), await served.newBrowser()]

@@ -125,41 +125,44 @@ itInAll(
   },
 )
 
-it("[R4] the README's sample asks for a name without the later files, and shows the form at once after the answer", async () => {
-  const ann = await visit(await served.newBrowser(), `${served.url}form.html`)
-  await enterAs(ann, 'Ann')
-  await expect(ann.getByLabel('Site')).toBeEditable()
-  await write(ann, 'report/site', 'Harbour')
+it.runIf(isThorough)(
+  "[R4] the README's sample asks for a name without the later files, and shows the form at once after the answer",
+  async () => {
+    const ann = await visit(await served.newBrowser(), `${served.url}form.html`)
+    await enterAs(ann, 'Ann')
+    await expect(ann.getByLabel('Site')).toBeEditable()
+    await write(ann, 'report/site', 'Harbour')
 
-  const { bo, release } = await invited(ann.url())
-  await expect(bo.getByRole('button', { name: 'I am Ann' })).toBeVisible()
-  await enterAs(bo, 'Bo')
-  await expect(bo.getByLabel('Site')).toHaveValue('Harbour')
-  await bo.getByLabel('Findings').fill('Rust')
-  release()
-  await expect(ann.getByLabel('Findings')).toHaveValue('Rust')
-  await expect(ann.locator('[data-comity-bar] .people')).toContainText('Bo')
-  await saved(bo)
-  await bo.close()
-
-  // She picks herself before the peer exists, and while it waits for its worker.
-  for (const held of [laterFiles, /worker-source-/]) {
-    const context = await served.newBrowser()
-    const release = await holdBack(context, held)
-    const phone = await visit(context, ann.url())
-    await phone.getByLabel('Your name').fill('A')
-    if (held !== laterFiles) await expect(phone.getByRole('button', { name: 'Menu' })).toBeVisible()
-    await expect(phone.getByLabel('Your name')).toHaveValue('A')
-    await phone.getByRole('button', { name: 'I am Ann' }).click()
-    await expect(phone.getByLabel('Site')).toHaveValue('Harbour')
-    await phone.getByLabel('Day').fill(held === laterFiles ? '2027-01-01' : '2027-02-02')
+    const { bo, release } = await invited(ann.url())
+    await expect(bo.getByRole('button', { name: 'I am Ann' })).toBeVisible()
+    await enterAs(bo, 'Bo')
+    await expect(bo.getByLabel('Site')).toHaveValue('Harbour')
+    await bo.getByLabel('Findings').fill('Rust')
     release()
-    await expect(ann.getByLabel('Day')).toHaveValue(await phone.getByLabel('Day').inputValue())
-    await saved(phone)
-    expect(await phone.evaluate('room.user')).toBe(await ann.evaluate('room.user'))
-    await phone.close()
-  }
-})
+    await expect(ann.getByLabel('Findings')).toHaveValue('Rust')
+    await expect(ann.locator('[data-comity-bar] .people')).toContainText('Bo')
+    await saved(bo)
+    await bo.close()
+
+    // She picks herself before the peer exists, and while it waits for its worker.
+    for (const held of [laterFiles, /worker-source-/]) {
+      const context = await served.newBrowser()
+      const release = await holdBack(context, held)
+      const phone = await visit(context, ann.url())
+      await phone.getByLabel('Your name').fill('A')
+      if (held !== laterFiles) await expect(phone.getByRole('button', { name: 'Menu' })).toBeVisible()
+      await expect(phone.getByLabel('Your name')).toHaveValue('A')
+      await phone.getByRole('button', { name: 'I am Ann' }).click()
+      await expect(phone.getByLabel('Site')).toHaveValue('Harbour')
+      await phone.getByLabel('Day').fill(held === laterFiles ? '2027-01-01' : '2027-02-02')
+      release()
+      await expect(ann.getByLabel('Day')).toHaveValue(await phone.getByLabel('Day').inputValue())
+      await saved(phone)
+      expect(await phone.evaluate('room.user')).toBe(await ann.evaluate('room.user'))
+      await phone.close()
+    }
+  },
+)
 
 itInAll('[R4] waits for the room if the server does not say that it has no keeper', async () => {
   const ann = await annsRoom()

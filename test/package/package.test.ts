@@ -299,7 +299,7 @@ await room.locks.request('x', async (lock) => { document.title = 'token ' + lock
   }
 })
 
-describe('the app that comity create keeps if npm fails', { timeout: 2 * busy }, () => {
+describe.runIf(isThorough)('the app that comity create keeps if npm fails', { timeout: 2 * busy }, () => {
   let app: Project
   beforeAll(async () => {
     app = new Project(folder)
@@ -309,9 +309,9 @@ describe('the app that comity create keeps if npm fails', { timeout: 2 * busy },
 
   it('does what its README says', () => developStarter(app))
 
-  it.runIf(isThorough)('meets through Nostr relays on a static host', () => publishStarter(app))
+  it('meets through Nostr relays on a static host', () => publishStarter(app))
 
-  it.runIf(isThorough)('leads through the tutorial', () => followTutorial(app))
+  it('leads through the tutorial', () => followTutorial(app))
 })
 
 describe('in Node', () => {

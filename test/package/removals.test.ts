@@ -79,7 +79,7 @@ it.runIf(isThorough)(
   },
 )
 
-it('an absent person can be removed, and is asked for a name at her return', async () => {
+it.runIf(isThorough)('an absent person can be removed, and is asked for a name at her return', async () => {
   const { ann, first, enter } = await begin()
   const [ben, cy] = [await enter('Ben', first), await enter('Cy', first)]
   const user = await cy.evaluate(() => room.user)

@@ -1,7 +1,7 @@
 /** A link leads to its room beside React Router and Vue Router, in Chromium with the installed package and `comity serve`. */
 import type { BrowserContext, Page } from '@playwright/test'
 import { it } from 'vitest'
-import { everyNth } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { expect as patient } from '../tools/desk.js'
 import { statusOf } from './bar.js'
 import { enterAs } from './plain-app.js'
@@ -99,7 +99,7 @@ it.each(withAndWithout)('one room beside %s, %s the Navigation API', async (rout
   await expect(ann).toHaveURL(new RegExp(secretIn(link)))
 })
 
-it.each(everyNth(['with', 'without'], 2))(
+it.runIf(isThorough).each(everyNth(['with', 'without'], 2))(
   '`#new` makes one room under Vue Router, %s the Navigation API',
   async (api) => {
     const ann = await visit(await newBrowser('vue history note', api === 'with'), `${app.url}#new`)
@@ -128,7 +128,7 @@ async function addCard(page: Page, text: string): Promise<void> {
   await expect(items(page).last()).toHaveText(text)
 }
 
-it.each(everyNth(routers, 4))('several boards with %s', async (router) => {
+it.runIf(isThorough).each(everyNth(routers, 4))('several boards with %s', async (router) => {
   const phone = await newBrowser(`${router} boards`)
   const ann = await visit(phone, app.url)
   await isAt(ann, 'Your boards')

@@ -52,7 +52,9 @@ describe.skipIf(process.platform === 'win32')("a team's app", { timeout }, () =>
     it.runIf(isThorough)('grants the lock after a meeting, and goes on without its server', () =>
       inOffice(app, endAMeeting),
     )
-    it('lives through a month with a suspension, a new password and a deletion', () => inOffice(app, liveThroughAMonth))
+    it.runIf(isThorough)('lives through a month with a suspension, a new password and a deletion', () =>
+      inOffice(app, liveThroughAMonth),
+    )
     it.runIf(isThorough)('keeps each draft and summary', () => inOffice(app, keepEachSummary))
     it('gives the next account in a browser nothing of the last', () => inOffice(app, shareABrowser))
     it.runIf(isThorough)('shows the text of a document that a restore has lost', () => inOffice(app, outliveARestore))
@@ -60,7 +62,9 @@ describe.skipIf(process.platform === 'win32')("a team's app", { timeout }, () =>
       it.runIf(isThorough || release === '0.9.0')(`opens the data folder of ${release}`, () =>
         inOffice(app, (office) => openReleasedData(office, release)),
       )
-    it('finishes the uploads of a document that the user has left', () => inOffice(app, leaveDuringUploads))
+    it.runIf(isThorough)('finishes the uploads of a document that the user has left', () =>
+      inOffice(app, leaveDuringUploads),
+    )
     it('checks the caller of each route', () => inOffice(app, checkRoutes))
     it.runIf(isThorough)('reads its settings, and serves brotli', () => inOffice(app, checkSettings))
     it.runIf(isThorough)('shows a new build and the sign-in of a proxy', () => inOffice(app, askTheNetworkFirst))
