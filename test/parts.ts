@@ -116,15 +116,29 @@ export const onlyInAllFiles: readonly string[] = [
   'examples/hierarchy/hierarchy.test.ts',
   'test/browser/board.spec.ts',
   'test/browser/demo-pairing.spec.ts',
+  'test/browser/demo-private.spec.ts',
   'test/browser/demo-reader.spec.ts',
   'test/browser/game.spec.ts',
   'test/browser/offline-demo.spec.ts',
   // Stories that CI has in the simulator, here in real browsers or with real sockets.
+  'test/browser/ballot.spec.ts',
+  'test/browser/barrier.spec.ts',
+  'test/browser/channel.spec.ts',
+  'test/browser/early-dial.spec.ts',
   'test/browser/founding.spec.ts',
+  'test/browser/guest-links.spec.ts',
+  'test/browser/inspector.spec.ts',
+  'test/browser/keeper.spec.ts',
   'test/browser/merging.spec.ts',
+  'test/browser/orderly-ends.spec.ts',
+  'test/browser/queue-calendar.spec.ts',
   'test/browser/recovery.spec.ts',
-  'test/package/look.test.ts',
+  'test/browser/refusals.spec.ts',
+  'test/browser/sections.spec.ts',
+  'test/browser/store.spec.ts',
+  'test/browser/unreached.spec.ts',
   'test/node/outage.test.ts',
+  'test/package/look.test.ts',
   // CI has the same stories on an app in Node.
   'test/browser/pages-django.spec.ts',
   // CI runs the same table on workerd, and Node's server has its own tests.
@@ -193,6 +207,11 @@ export const onlyInAllFiles: readonly string[] = [
   'test/scenario/roles.test.ts',
   'test/scenario/stalls.test.ts',
   'test/scenario/succession.test.ts',
+  // Further libraries and suites in a browser. CI has React Hook Form, MUI, CodeMirror and the scenarios of Web Locks.
+  'test/browser/hook-form.spec.ts',
+  'test/browser/lexical.spec.ts',
+  'test/browser/web-locks-frames.spec.ts',
+  'test/browser/web-locks-suite.spec.ts',
 ]
 
 /** `main` is the part of `npm test`. Null stands for all files. */

@@ -203,7 +203,7 @@ test.describe('without the server or a login', () => {
     await expect(ann.row(id)).toBeVisible()
   })
 
-  test('a logout that fails says that she is still logged in', async () => {
+  test('a logout that fails says that she is still logged in', onlyInAll, async () => {
     const cleo = await office.enter('cleo')
     await cleo.open(id)
     await hasArrived(cleo)
@@ -398,7 +398,7 @@ test.describe('new and deleted customers', () => {
     expect(list.filter((one) => one.name === name)).toEqual([{ id: `${id}`, name, status: 'Lead' }])
   }
 
-  test('New keeps its draft, marks a refusal, and then is the page of that customer', async () => {
+  test('New keeps its draft, marks a refusal, and then is the page of that customer', onlyInAll, async () => {
     await fillsNew(ann, 'Zinc')
     await expect(ann.page.getByRole('button', { name: 'Delete' })).toHaveCount(0)
     await ann.press('Add a contact')

@@ -310,60 +310,64 @@ test('chess: a second browser takes the free seat, and sees a move', onlyInAll, 
   await guest.close()
 })
 
-test('inspection: two phones add, move and remove findings, and sign off', async ({ index, page: ann, browser }) => {
-  const viewport = { width: 360, height: 740 }
-  const ben = await browser.newPage({ viewport, colorScheme: 'dark' })
-  const errors: string[] = []
-  await ann.setViewportSize(viewport)
-  await ann.goto(index)
-  await ann.getByRole('link', { name: 'Site inspection' }).click()
-  for (const page of [ann, ben]) {
-    page.on('pageerror', ({ message }) => errors.push(message))
-    if (page === ben) await ben.goto(ann.url())
-    await page.getByRole('textbox', { name: 'Your name' }).fill(page === ann ? 'Ann' : 'Ben')
-    await press(page, 'Join')
-  }
-  const card = (page: Page, number: number) => page.getByRole('group', { name: `Finding ${number}` })
-  const texts = (page: Page) =>
-    page.locator('form textarea').evaluateAll((all) => all.map((one) => (one as HTMLTextAreaElement).value))
-  const add = async (page: Page, text: string) => {
-    await press(page, 'Add a finding')
-    await page.locator('textarea:focus:not([readonly])').pressSequentially(text)
-  }
-  await ann.getByLabel('Site', { exact: true }).fill('Mill Road 12')
-  await add(ann, 'Loose rail')
-  await expect.poll(() => texts(ben)).toEqual(['Loose rail'])
-  await add(ben, 'No fence')
+test(
+  'inspection: two phones add, move and remove findings, and sign off',
+  onlyInAll,
+  async ({ index, page: ann, browser }) => {
+    const viewport = { width: 360, height: 740 }
+    const ben = await browser.newPage({ viewport, colorScheme: 'dark' })
+    const errors: string[] = []
+    await ann.setViewportSize(viewport)
+    await ann.goto(index)
+    await ann.getByRole('link', { name: 'Site inspection' }).click()
+    for (const page of [ann, ben]) {
+      page.on('pageerror', ({ message }) => errors.push(message))
+      if (page === ben) await ben.goto(ann.url())
+      await page.getByRole('textbox', { name: 'Your name' }).fill(page === ann ? 'Ann' : 'Ben')
+      await press(page, 'Join')
+    }
+    const card = (page: Page, number: number) => page.getByRole('group', { name: `Finding ${number}` })
+    const texts = (page: Page) =>
+      page.locator('form textarea').evaluateAll((all) => all.map((one) => (one as HTMLTextAreaElement).value))
+    const add = async (page: Page, text: string) => {
+      await press(page, 'Add a finding')
+      await page.locator('textarea:focus:not([readonly])').pressSequentially(text)
+    }
+    await ann.getByLabel('Site', { exact: true }).fill('Mill Road 12')
+    await add(ann, 'Loose rail')
+    await expect.poll(() => texts(ben)).toEqual(['Loose rail'])
+    await add(ben, 'No fence')
 
-  // He moves her card while she types in it.
-  await card(ann, 1).getByLabel('What is wrong').press('End')
-  await ann.keyboard.type(' on')
-  await card(ben, 1).getByRole('button', { name: 'Move down' }).click()
-  await expect.poll(() => texts(ann)).toEqual(['No fence', 'Loose rail on'])
-  await ann.keyboard.type(' the stairs')
-  await expect(card(ben, 2)).toHaveAttribute('data-editor', 'Ann')
-  await expect(card(ben, 2).getByRole('button', { name: 'Remove' })).toBeDisabled()
-  await expect.poll(() => texts(ben)).toEqual(['No fence', 'Loose rail on the stairs'])
-  await press(ben, 'Sign off')
-  await expect(ann.locator('#sign-offs')).toContainText('Signed off by Ben')
+    // He moves her card while she types in it.
+    await card(ann, 1).getByLabel('What is wrong').press('End')
+    await ann.keyboard.type(' on')
+    await card(ben, 1).getByRole('button', { name: 'Move down' }).click()
+    await expect.poll(() => texts(ann)).toEqual(['No fence', 'Loose rail on'])
+    await ann.keyboard.type(' the stairs')
+    await expect(card(ben, 2)).toHaveAttribute('data-editor', 'Ann')
+    await expect(card(ben, 2).getByRole('button', { name: 'Remove' })).toBeDisabled()
+    await expect.poll(() => texts(ben)).toEqual(['No fence', 'Loose rail on the stairs'])
+    await press(ben, 'Sign off')
+    await expect(ann.locator('#sign-offs')).toContainText('Signed off by Ben')
 
-  const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
-  for (const page of [ben, ann]) {
-    await page.evaluate(axe)
-    expect(await page.evaluate('axe.run().then(({ violations }) => violations)')).toEqual([])
-    expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(viewport.width)
-  }
+    const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
+    for (const page of [ben, ann]) {
+      await page.evaluate(axe)
+      expect(await page.evaluate('axe.run().then(({ violations }) => violations)')).toEqual([])
+      expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(viewport.width)
+    }
 
-  const questions: string[] = []
-  ann.on('dialog', (dialog) => questions.push(dialog.message()) && dialog.accept())
-  await card(ann, 1).getByRole('button', { name: 'Remove' }).dblclick()
-  await expect(ben.locator('#sign-offs')).toContainText('Changed since Ben signed it off')
-  await expect.poll(() => texts(ben)).toEqual(['Loose rail on the stairs'])
-  expect(questions).toEqual(['Remove finding 1, "No fence", for all?'])
-  await expect(ben.getByLabel('Site', { exact: true })).toHaveValue('Mill Road 12')
-  expect(errors).toEqual([])
-  await ben.close()
-})
+    const questions: string[] = []
+    ann.on('dialog', (dialog) => questions.push(dialog.message()) && dialog.accept())
+    await card(ann, 1).getByRole('button', { name: 'Remove' }).dblclick()
+    await expect(ben.locator('#sign-offs')).toContainText('Changed since Ben signed it off')
+    await expect.poll(() => texts(ben)).toEqual(['Loose rail on the stairs'])
+    expect(questions).toEqual(['Remove finding 1, "No fence", for all?'])
+    await expect(ben.getByLabel('Site', { exact: true })).toHaveValue('Mill Road 12')
+    expect(errors).toEqual([])
+    await ben.close()
+  },
+)
 
 test('a pattern opens where sessionStorage is null, as in Android’s WebView', onlyInAll, async ({ index, page }) => {
   await page.addInitScript(() => void Object.defineProperty(window, 'sessionStorage', { value: null }))

@@ -1,4 +1,4 @@
-import { expect, openTab, type Tab, test, until } from './kit.js'
+import { expect, onlyInAll, openTab, type Tab, test, until } from './kit.js'
 
 const pending = async (tab: Tab) => (await tab.page.evaluate(() => window.kit.room.locks.query())).pending.length
 
@@ -41,7 +41,7 @@ test("links: 'webrtc' forces data channels between tabs of one browser, without 
   expect(links.filter((link) => link !== null)).toEqual(['webrtc'])
 })
 
-test('[S4] a page blocked for 5 s keeps its lock and its leadership', async ({ meet }) => {
+test('[S4] a page blocked for 5 s keeps its lock and its leadership', onlyInAll, async ({ meet }) => {
   // Shorter than the block, so that a worker that waits for its page is replaced, and longer than a busy machine holds up a heartbeat.
   const meadow = await meet('three browsers', { timing: { electionMin: 1_500, electionMax: 3_000 } })
   const tabs = await meadow.openAll(3)

@@ -186,25 +186,27 @@ test('[U8] a guest writes on while its only member is away, and closes', onlyInA
     .toEqual([])
 })
 
-test('[U5] a guest without WebRTC stays on the relay, one without the relay links directly, and one with neither is told', async ({
-  stage,
-}) => {
-  const ann = await stage.member()
-  const ticket = await invite(ann)
-  const withoutWebRtc = () => void Reflect.deleteProperty(window, 'RTCPeerConnection')
-  const guests = [await stage.guest(ticket, {}, withoutWebRtc), await stage.guest(ticket, { serverRelay: false })]
-  const node = await visit(ticket, { signaling: stage.server.url, webrtc: true })
+test(
+  '[U5] a guest without WebRTC stays on the relay, one without the relay links directly, and one with neither is told',
+  onlyInAll,
+  async ({ stage }) => {
+    const ann = await stage.member()
+    const ticket = await invite(ann)
+    const withoutWebRtc = () => void Reflect.deleteProperty(window, 'RTCPeerConnection')
+    const guests = [await stage.guest(ticket, {}, withoutWebRtc), await stage.guest(ticket, { serverRelay: false })]
+    const node = await visit(ticket, { signaling: stage.server.url, webrtc: true })
 
-  await setTitle(ann, 'For all')
+    await setTitle(ann, 'For all')
 
-  for (const guest of guests) await expect(guest).toHaveTitle('For all')
-  await expect.poll(() => node.observe('title').current).toBe('For all')
-  await expect.poll(() => linksOf(ann)).toEqual([false, true, true])
-  node.leave()
-  const [relayed] = guests as [Page]
-  enter(relayed, ticket, { signaling: stage.server.url, serverRelay: false }).catch(() => {})
-  await expect.poll(() => relayed.evaluate(() => window.stage.waits)).toContain('unreachable')
-})
+    for (const guest of guests) await expect(guest).toHaveTitle('For all')
+    await expect.poll(() => node.observe('title').current).toBe('For all')
+    await expect.poll(() => linksOf(ann)).toEqual([false, true, true])
+    node.leave()
+    const [relayed] = guests as [Page]
+    enter(relayed, ticket, { signaling: stage.server.url, serverRelay: false }).catch(() => {})
+    await expect.poll(() => relayed.evaluate(() => window.stage.waits)).toContain('unreachable')
+  },
+)
 
 test('a guest in Firefox links directly with a member in Chromium', onlyInAll, async ({ stage, baseURL }) => {
   const firefox = findFirefox()

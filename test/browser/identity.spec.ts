@@ -36,7 +36,7 @@ async function clearSite(tab: Tab): Promise<void> {
 }
 
 test.describe('[L1] two tabs that want one identity', () => {
-  test('a tab and its duplicate, both loaded again: each gets its own back', async ({ context }) => {
+  test('a tab and its duplicate, both loaded again: each gets its own back', onlyInAll, async ({ context }) => {
     const a = await openTab(context)
     const first = await a.join('twice')
     const opened = context.waitForEvent('page')
@@ -323,24 +323,28 @@ test.describe('a tab that keeps its log in memory', () => {
     return tab
   }
 
-  test('because open fails: tabs found one room, all vote, and it outlives its founder', async ({ context }) => {
-    const refusal = refusals['open fails']
-    const tabs = [await openPrivate(context, refusal), await openPrivate(context, refusal)]
-    tabs.push(await openPrivate(context, refusal))
-    const [a, b] = tabs
-    if (!a || !b) throw new Error('three tabs')
-    await Promise.all(tabs.map((tab) => tab.join('private', { timing })))
-    for (const tab of tabs) expect(await storageOf(tab)).toBe('memory')
-    for (const tab of tabs) await until('three voters', async () => (await voters(tab)).length === 3)
-    expect((await a.set('text', 'in memory')).ok).toBe(true)
-    await a.acquire('paragraph')
-    await a.close()
-    expect((await b.acquire('paragraph')).ok).toBe(true)
-    expect(await b.get('text')).toBe('in memory')
-    const late = await openPrivate(context, refusal)
-    await late.join('private', { timing })
-    expect(await late.get('text')).toBe('in memory')
-  })
+  test(
+    'because open fails: tabs found one room, all vote, and it outlives its founder',
+    onlyInAll,
+    async ({ context }) => {
+      const refusal = refusals['open fails']
+      const tabs = [await openPrivate(context, refusal), await openPrivate(context, refusal)]
+      tabs.push(await openPrivate(context, refusal))
+      const [a, b] = tabs
+      if (!a || !b) throw new Error('three tabs')
+      await Promise.all(tabs.map((tab) => tab.join('private', { timing })))
+      for (const tab of tabs) expect(await storageOf(tab)).toBe('memory')
+      for (const tab of tabs) await until('three voters', async () => (await voters(tab)).length === 3)
+      expect((await a.set('text', 'in memory')).ok).toBe(true)
+      await a.acquire('paragraph')
+      await a.close()
+      expect((await b.acquire('paragraph')).ok).toBe(true)
+      expect(await b.get('text')).toBe('in memory')
+      const late = await openPrivate(context, refusal)
+      await late.join('private', { timing })
+      expect(await late.get('text')).toBe('in memory')
+    },
+  )
 
   test('however its browser says that it stores nothing: a tab founds a room in memory', async ({ sharedPage }) => {
     for (const [how, refusal] of Object.entries(refusals)) {

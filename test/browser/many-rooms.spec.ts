@@ -276,27 +276,27 @@ test('a busy room that sends a large snapshot does not cost its neighbour a lock
   expect(await states.evaluate((states) => [...states])).toEqual(['held'])
 })
 
-test('[L3] a page with several rooms goes into the back/forward cache, and all come back', async ({
-  launchOptions,
-  baseURL,
-  meet,
-}) => {
-  const { signaling } = (await meet('three browsers')).options
-  const browser = await PlainChromium.start(launchOptions)
-  try {
-    const tab = await browser.open(`${baseURL}/test/browser/pages/storage.html`)
-    await tab.evaluate(`(async () => {
+test(
+  '[L3] a page with several rooms goes into the back/forward cache, and all come back',
+  onlyInAll,
+  async ({ launchOptions, baseURL, meet }) => {
+    const { signaling } = (await meet('three browsers')).options
+    const browser = await PlainChromium.start(launchOptions)
+    try {
+      const tab = await browser.open(`${baseURL}/test/browser/pages/storage.html`)
+      await tab.evaluate(`(async () => {
       addEventListener('pageshow', ({ persisted }) => { window.persisted = persisted })
       const { join } = await import('/src/index.ts')
       window.rooms = await Promise.all(['a', 'b', 'c'].map((name) => join(name, ${JSON.stringify({ signaling })})))
     })()`)
-    await tab.go(`${baseURL}/test/browser/pages/storage.html?next`)
-    await expect.poll(() => tab.evaluate('navigator.locks.query()')).toEqual({ held: [], pending: [] })
-    await tab.goBack()
-    expect(await tab.evaluate('window.persisted')).toBe(true)
-    const states = `Promise.all(rooms.map(async (room) => (await room.locks.acquire('doc')).state))`
-    expect(await tab.evaluate(states)).toEqual(['held', 'held', 'held'])
-  } finally {
-    await browser.close()
-  }
-})
+      await tab.go(`${baseURL}/test/browser/pages/storage.html?next`)
+      await expect.poll(() => tab.evaluate('navigator.locks.query()')).toEqual({ held: [], pending: [] })
+      await tab.goBack()
+      expect(await tab.evaluate('window.persisted')).toBe(true)
+      const states = `Promise.all(rooms.map(async (room) => (await room.locks.acquire('doc')).state))`
+      expect(await tab.evaluate(states)).toEqual(['held', 'held', 'held'])
+    } finally {
+      await browser.close()
+    }
+  },
+)

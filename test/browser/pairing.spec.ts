@@ -136,7 +136,7 @@ test.describe('a Firefox that resolves no `.local` name', () => {
   })
 })
 
-test('a reloaded page says why it waits, and catches up after a new pairing', async ({ chromium }) => {
+test('a reloaded page says why it waits, and catches up after a new pairing', onlyInAll, async ({ chromium }) => {
   const [ann, bob] = [await chromium(), await chromium()]
   await join(ann)
   await join(bob, { create: false })

@@ -6,7 +6,7 @@ import { type Plugin, transformWithOxc } from 'vite'
 import { root } from '../../scripts/tree.js'
 import { blockOf } from '../recipes/blocks.js'
 import { expect, Office, type Person } from './customers.js'
-import { test, unless } from './kit.js'
+import { onlyInAll, test, unless } from './kit.js'
 import type { api as pageApi } from './pages/firms-app.js'
 
 declare const api: typeof pageApi
@@ -169,7 +169,7 @@ for (const app of ['a plain form', 'React Hook Form'])
     expect(backend.values).toEqual({ ...acme, credit: '01067', since: '2021-03-04T10:00:00Z' })
   })
 
-test("react-admin keeps her draft, its Undo and its notifications with the guide's recipe", async () => {
+test("react-admin keeps her draft, its Undo and its notifications with the guide's recipe", onlyInAll, async () => {
   const [{ page }, ben] = [ann, await enter('ben')]
   const notice = page.getByRole('alert').filter({ hasText: /./ }).last()
   const edit = async () => {

@@ -73,7 +73,7 @@ test('storages that are null, as in a WebView, are named, and the roll goes in',
   expect(uncaught).toEqual([])
 })
 
-test('large pending actions leave the app its localStorage', async ({ meet }) => {
+test('large pending actions leave the app its localStorage', onlyInAll, async ({ meet }) => {
   const [player, ...others] = (await (await meet('three browsers')).openAll(3)) as [Tab, Tab, Tab]
   await openGame(player)
   await Promise.all(others.map((tab) => tab.crash()))

@@ -1,7 +1,7 @@
 /** The copies and marks that a page of a release has put into IndexedDB, in today's page. */
 import { createSecret } from '../../src/client/secret.js'
 import { isBefore, isDue, oldestLive, type Release, releasesFrom } from '../released/builds.js'
-import { expect, type Tab, test, unless } from './kit.js'
+import { expect, onlyInAll, type Tab, test, unless } from './kit.js'
 import type { Copies, Plan } from './pages/released-mailbox.js'
 import { loadBuild } from './released.js'
 
@@ -79,18 +79,20 @@ for (const release of releasesFrom('0.12.0')) {
     )
 }
 
-test('[X8] a browser without a list of databases, as Firefox before 126, saves and sends earlier work', async ({
-  meet,
-}) => {
-  const meadow = await meet('three browsers')
-  const [ann, ben] = [await meadow.open(), await meadow.open()]
-  const { visit, hasUnsentWork } = await planTrip(meadow.signaling)
-  await ann.page.addInitScript(() => Reflect.deleteProperty(IDBFactory.prototype, 'databases'))
-  expect(await hasUnsentWork(ann, 'present')).toBe(false)
-  await visit(ann, 'present', {})
-  await visit(ann, 'present', { types: 'Pack boots', isRefused: true })
-  expect(await hasUnsentWork(ann, 'present')).toBe(true)
-  await visit(ann, 'present', {})
-  expect(await hasUnsentWork(ann, 'present')).toBe(false)
-  expect(await visit(ben, 'present', { types: '' })).toMatchObject({ visits: 4, text: 'Pack boots' })
-})
+test(
+  '[X8] a browser without a list of databases, as Firefox before 126, saves and sends earlier work',
+  onlyInAll,
+  async ({ meet }) => {
+    const meadow = await meet('three browsers')
+    const [ann, ben] = [await meadow.open(), await meadow.open()]
+    const { visit, hasUnsentWork } = await planTrip(meadow.signaling)
+    await ann.page.addInitScript(() => Reflect.deleteProperty(IDBFactory.prototype, 'databases'))
+    expect(await hasUnsentWork(ann, 'present')).toBe(false)
+    await visit(ann, 'present', {})
+    await visit(ann, 'present', { types: 'Pack boots', isRefused: true })
+    expect(await hasUnsentWork(ann, 'present')).toBe(true)
+    await visit(ann, 'present', {})
+    expect(await hasUnsentWork(ann, 'present')).toBe(false)
+    expect(await visit(ben, 'present', { types: '' })).toMatchObject({ visits: 4, text: 'Pack boots' })
+  },
+)

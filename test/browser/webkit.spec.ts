@@ -133,24 +133,26 @@ test(
   },
 )
 
-test('[F3][L3] a page stands still for long: the other tab takes its part over, and it comes back as its next life', async ({
-  open,
-}) => {
-  const [a, b] = [await open(), await open()]
-  await prepareStall(a)
-  await joinAll('standing still', [a, b])
-  expect((await a.acquire('of the first')).ok).toBe(true)
-  expect((await b.acquire('of the other')).ok).toBe(true)
-  // A room's time-outs grow with the machine's load. test/scenario/taken-over.test.ts has the bound in virtual time.
-  const { hasWritten } = await stall(a, b, { begins: 'between transactions', atMost: 60_000, lock: 'of the other' })
-  expect(hasWritten, 'the other tab has written under its lock during the stall').toBe(true)
-  await until('its loss', async () => (await a.lockState('of the first')) === 'lost')
-  expect(await a.get('meanwhile')).toBe('by the other tab')
-  expect((await b.acquire('of the first')).ok).toBe(true)
-  expect(await b.lockState('of the other')).toBe('held')
-  await a.close()
-  await b.close()
-})
+test(
+  '[F3][L3] a page stands still for long: the other tab takes its part over, and it comes back as its next life',
+  onlyInAll,
+  async ({ open }) => {
+    const [a, b] = [await open(), await open()]
+    await prepareStall(a)
+    await joinAll('standing still', [a, b])
+    expect((await a.acquire('of the first')).ok).toBe(true)
+    expect((await b.acquire('of the other')).ok).toBe(true)
+    // A room's time-outs grow with the machine's load. test/scenario/taken-over.test.ts has the bound in virtual time.
+    const { hasWritten } = await stall(a, b, { begins: 'between transactions', atMost: 60_000, lock: 'of the other' })
+    expect(hasWritten, 'the other tab has written under its lock during the stall').toBe(true)
+    await until('its loss', async () => (await a.lockState('of the first')) === 'lost')
+    expect(await a.get('meanwhile')).toBe('by the other tab')
+    expect((await b.acquire('of the first')).ok).toBe(true)
+    expect(await b.lockState('of the other')).toBe('held')
+    await a.close()
+    await b.close()
+  },
+)
 
 test(
   '[F3] a page is suspended in a transaction: the other tab is told, and writes once that page runs again',
