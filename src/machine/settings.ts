@@ -7,6 +7,9 @@ export const limitMax = 1_000_000
 /** Most voters. A larger quorum only makes each commit slower (dissertation 11.7.1). */
 export const votersMax = 7
 
+/** The default lease in a room with signaling, ms. It outlasts a gap of 6 s with a new dial, and a round trip of 3 s. */
+export const networkLease = 15_000
+
 export const defaultTiming: Timing = {
   heartbeat: 50,
   electionMin: 150,
