@@ -5,10 +5,14 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { Doc } from 'yjs'
 import { keysOf, unseal } from '../../src/mailbox/copies/seal.js'
 import { roomKeysOf } from '../../src/shared/secret.js'
+import { epoch } from '../../src/simulation/doubles/clock.js'
+import { doublesOf } from '../../src/testing/doubles.js'
 import { todaysPages } from './mailbox-code.js'
 import { baseIn, type Copies, photo, type RecordedChanges, Trip } from './stored-mailbox.js'
 
 const { ComityProvider, observeMailbox } = todaysPages
+/** A day in the first week of both recordings. A later visit rewrites the base. */
+const soonAfter = '2027-01-05'
 
 describe.each(['0.12.0', '0.13.0'])('the box of %s', (release) => {
   const file = new URL(`changes-${release}.json.gz`, import.meta.url)
@@ -20,9 +24,10 @@ describe.each(['0.12.0', '0.13.0'])('the box of %s', (release) => {
   }
 
   /** Two newcomers in turn find the whole room, and add to it. Resolves with the reasons of their mailboxes' errors. */
-  async function visitTwice(copies: Copies) {
+  async function visitTwice(copies: Copies, day = soonAfter) {
     const trip = new Trip(todaysPages, copies, { secret: recorded.secret })
     onTestFinished(() => trip.network.close())
+    Object.assign(doublesOf(trip.network).clock, { wallOffset: Date.parse(day) - epoch })
     const reasons = []
     for (const [i, user] of ['eve', 'fay'].entries()) {
       const { room, end } = await trip.enter(user)
@@ -44,6 +49,12 @@ describe.each(['0.12.0', '0.13.0'])('the box of %s', (release) => {
     expect([bases[0], new Set(bases.slice(1))]).toEqual([null, new Set([baseIn(recorded.layers).split('/')[1]])])
     const { reasons, copies } = await visitTwice(recorded.layers)
     expect([reasons, baseIn(copies)]).toEqual([[undefined, undefined], baseIn(recorded.layers)])
+  })
+
+  it('[X11] gives the whole room a year later too, and gets a new base', async () => {
+    const { reasons, copies } = await visitTwice(recorded.layers, '2028-01-05')
+    expect(reasons).toEqual([undefined, undefined])
+    expect(baseIn(copies)).not.toBe(baseIn(recorded.layers))
   })
 
   it('[X11] has a change in parts, which a newcomer joins', async () => {
