@@ -11,7 +11,15 @@ export interface DeliberateBreak {
 }
 
 /** Tests of the latest release that fail although their samples work, each as `FILE: TITLE`. Each release begins with none. */
-export const outdatedTests: readonly string[] = []
+export const outdatedTests: readonly string[] = [
+  // Its table lacks `BarrierDeletedError`.
+  'test/recipes/errors-and-limits.test.ts: has every error class with its code and fields, and every code',
+]
+
+/** Replacements in that release's tests, for helpers that have moved. Each release begins with none. */
+export const movedHelpers: NonNullable<DeliberateBreak['edits']> = [
+  ['test/recipes/queues.test.ts', '../../src/simulation/users/', '../simulation/users/'],
+]
 
 function required(type: string, members: string): string[] {
   return members.split(' ').map((name) => `${type}.${name} is required now`)

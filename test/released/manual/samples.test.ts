@@ -12,7 +12,7 @@ import type { JsonTestResults } from 'vitest/node'
 import { root } from '../../../scripts/tree.js'
 import { isInHistory, previousRelease } from '../builds.js'
 import { makeFolder, removeFolder } from '../types/declarations.js'
-import { breaks, outdatedTests } from './breaks.js'
+import { breaks, movedHelpers, outdatedTests } from './breaks.js'
 import { mixTree } from './mixed-tree.js'
 
 const [recipes, snippets] = ['test/recipes', 'test/snippets.test.ts']
@@ -84,7 +84,7 @@ describe.runIf(isInHistory(previousRelease))(`the samples of ${previousRelease}`
     folder = await makeFolder()
     // Tests of the recipes import files of their own release's starters and examples.
     tree = await mixTree(previousRelease, ['README.md', 'docs', 'starter', 'examples/nim', recipes, snippets], folder)
-    for (const [file, before, after] of breaks.flatMap(({ edits = [] }) => edits)) {
+    for (const [file, before, after] of [...movedHelpers, ...breaks.flatMap(({ edits = [] }) => edits)]) {
       const text = await readFile(join(tree, file), 'utf8')
       expect(text, file).toContain(before)
       await writeFile(
