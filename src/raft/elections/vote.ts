@@ -72,9 +72,10 @@ export function onPreVote(state: RaftState, message: MessageOf<'preVote'>): void
 }
 
 /**
- * M5: voters that have refused an heir campaign together, and so do those with throttled timers,
- * whatever time-outs were drawn. They would split the vote, so a pre-candidate yields to a rival with
- * a lower id. It does so once in a term for each rival, because the rival may hear no answers.
+ * M5: voters that have refused an heir campaign together, and so do voters with throttled
+ * timers, although each has drawn its own time-out. They would split the vote, so a pre-candidate yields
+ * to a rival with a lower id. It does so once in a term for each rival, because the rival may hear
+ * no answers.
  */
 function yieldToRival(state: RaftState, rival: PeerId): void {
   if (state.role !== 'preCandidate' || rival > state.peerId) return
