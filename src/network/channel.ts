@@ -35,11 +35,12 @@ export interface Channel {
 }
 
 /**
- * Bulk frames wait while this many bytes are buffered, and continue below the second number.
- * Chromium's channels refuse to buffer more than 16 MiB.
+ * Frames wait while this many bytes are buffered, and continue below the second number. Bytes in
+ * flight do not count. With more, Chromium sends in bursts and discards their packets at its own
+ * socket, and both lanes then stand still until SCTP's timer sends them again.
  */
-export const bufferedHigh = 1024 * 1024
-export const bufferedLow = 256 * 1024
+export const bufferedHigh = 32 * 1024
+export const bufferedLow = 16 * 1024
 
 /** An RTCDataChannel of this thread, transferred or created here. */
 export class RtcChannel implements Channel {

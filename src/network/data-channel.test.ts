@@ -80,7 +80,7 @@ describe('data channel link', () => {
     pair.teardown()
   })
 
-  it('never fills the send queue of the channel', async () => {
+  it('gives the channel a large frame in small portions, since Chromium discards the packets of a burst', async () => {
     const pair = direct()
     const { b, ab } = await linked(pair)
     let most = 0
@@ -88,10 +88,21 @@ describe('data channel link', () => {
       most = Math.max(most, pair.wires.a.bulk.bufferedAmount)
     }, 0)
     ab.send('bulk', new Uint8Array(20 * 1024 * 1024))
-    expect(pair.wires.a.bulk.bufferedAmount).toBeLessThan(1.1 * 1024 * 1024)
+    expect(pair.wires.a.bulk.bufferedAmount).toBeLessThan(64 * 1024)
     await b.until('the frame', () => b.frames.length === 1)
     clearInterval(watch)
-    expect(most).toBeLessThan(1.1 * 1024 * 1024)
+    expect(most).toBeLessThan(64 * 1024)
+    pair.teardown()
+  })
+
+  it('delivers a goodbye that waits behind a large frame when the link closes', async () => {
+    const pair = direct()
+    const { b, ab } = await linked(pair)
+    const frames = [frameOf(500_000, 1), frameOf(10, 2)]
+    for (const frame of frames) ab.send('control', frame)
+    ab.close('done')
+    await b.until('b to be down', () => b.downs.length > 0)
+    expect(b.of('control').map(({ length }) => length)).toEqual([500_000, 10])
     pair.teardown()
   })
 

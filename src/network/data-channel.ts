@@ -17,6 +17,8 @@ import { systemTimers, type Timers } from './timers.js'
  * too, and the frames sent on it before have arrived.
  */
 const lastWordsMs = 1_000
+/** A lane that this side closes in order still sends this many of its waiting bytes. */
+const lastBytesMax = 1024 * 1024
 /** The most events of all links that may wait for a listener. */
 const earlyMax = 4_096
 
@@ -170,6 +172,7 @@ export class DataChannelLink implements Link {
       // given up, so that the close does not count as a goodbye (M1). It is sent on both lanes,
       // since there is no order between them.
       if (reason === 'lost') lane.abort()
+      else if (reason === 'local') lane.flush()
       lane.close()
     }
     this.#lastWords?.cancel()
@@ -238,6 +241,10 @@ class ChannelLane {
     }
   }
 
+  flush(): void {
+    this.#pump(lastBytesMax)
+  }
+
   close(): void {
     this.#isClosed = true
     this.#outbox.clear()
@@ -253,9 +260,9 @@ class ChannelLane {
     if (!this.#pump()) this.#listener.closed('lost')
   }
 
-  #pump(): boolean {
+  #pump(bufferedMax = bufferedHigh): boolean {
     try {
-      while (!this.#isClosed && this.#channel.isOpen && this.#channel.buffered < bufferedHigh) {
+      while (!this.#isClosed && this.#channel.isOpen && this.#channel.buffered < bufferedMax) {
         const piece = this.#outbox.next()
         if (!piece) return true
         // The channel is closing. Its `close` event follows, with the reason.
