@@ -23,7 +23,7 @@ async function threeRooms(seed: string) {
     founders.push(tab)
   }
   const [ann, ben, cy] = founders as [SimTab, SimTab, SimTab]
-  await story.settle(checker.follow(['note'], 'of cy', cy.page.room.store.set('note', 'of cy')))
+  await story.settle(checker.follow(cy.page, ['note'], 'of cy', cy.page.room.store.set('note', 'of cy')))
   const dee = await ready(story, visit(story))
   await story.pass(3_000)
   const meet = async (...tabs: SimTab[]): Promise<void> => {
@@ -47,7 +47,7 @@ async function deletedByBen(seed: string) {
   await story.pass(2_000)
   await meet(ben, cy)
   expect(await storeOf(story, ben)).toHaveProperty('note')
-  await story.settle(checker.follow(['note'], null, ben.page.room.store.delete('note')))
+  await story.settle(checker.follow(ben.page, ['note'], null, ben.page.room.store.delete('note')))
   const logOut = async (tab: SimTab): Promise<void> => {
     tab.close()
     await story.pass(2_000)
@@ -81,7 +81,7 @@ describe('[N4] the deletion of a key that the room lacks', () => {
     const { story, checker, ann, cy, dee, meet, verdict } = await threeRooms('uncommitted')
     story.sim.ether.estrange('c', 'd')
     dee.crash()
-    story.watch(checker.follow(['note'], null, cy.page.room.store.delete('note')))
+    story.watch(checker.follow(cy.page, ['note'], null, cy.page.room.store.delete('note')))
     await story.pass(100)
     cy.crash()
     const back = visit(story, {}, cy)

@@ -5,7 +5,8 @@ import { runNights } from './nights/nights.js'
 /** A seed takes one to three seconds of one core, and more with a game. */
 const weeks = range(40, 1)
 
-it.each(inTurns([3, 8], weeks, 7))(
+// In week 20 a merge answers a write that no history has committed.
+it.each(inTurns([3, 8, 20], weeks, 7))(
   '[X1][X4] saved work is in the box and reaches each later visit in week %i',
   async (seed) => {
     const { violation } = await runNights(seed, { mailbox: true })

@@ -13,6 +13,7 @@ import type { Entry } from '../../../src/raft/entry.js'
 import { reducerPrefixOf } from '../../../src/shared/reducer-copy.js'
 import { decodeValue } from '../../../src/shared/value.js'
 import type { TrueChange } from '../../../src/simulation/checkers/changes.js'
+import type { SimPage } from '../../../src/simulation/page.js'
 import type { Simulation } from '../../../src/simulation/simulation.js'
 import { boxPrefix, checkConflicts, checkKept } from './edits.js'
 import { ForgottenEntries } from './forgotten.js'
@@ -26,6 +27,8 @@ interface Write {
   readonly key: string
   /** Unique for its key. Null for a deletion. */
   readonly value: string | null
+  /** The value that the writer's own peer had applied at the call. */
+  readonly under: string | null
   isAcknowledged: boolean
 }
 
@@ -62,8 +65,9 @@ export class LastingChecker {
   }
 
   /** Notes a write of these keys, and its acknowledgement. */
-  async follow(keys: readonly string[], value: string | null, call: Promise<unknown>): Promise<void> {
-    const writes = keys.map((key) => ({ key, value, isAcknowledged: false }))
+  async follow(page: SimPage, keys: readonly string[], value: string | null, call: Promise<unknown>): Promise<void> {
+    const items = page.worker?.record?.host.machine.store.items
+    const writes = keys.map((key) => ({ key, value, under: textOf(items?.get(key)), isAcknowledged: false }))
     this.#writes.push(...writes)
     await call
     for (const write of writes) write.isAcknowledged = true
@@ -123,7 +127,7 @@ export class LastingChecker {
         if (now === value) {
           if (isReplaced && unmerged.length === 0)
             world.convict('undone-write', `${key} is ${value}, which was replaced`)
-        } else if (isReplaced || hasUnseenWrite(writes, steps, unmerged)) continue
+        } else if (isReplaced || hasUnseenWrite(value, writes, steps, unmerged)) continue
         else if (wasReplacedInForgotten(value, all, unmerged)) continue
         else if (!unmerged.includes(value))
           world.convict('lost-write', `${key} = ${value} is neither stored, replaced nor unmerged`)
@@ -203,12 +207,17 @@ function isAfterDeleted(value: string, steps: readonly Step[]): boolean {
 }
 
 /**
- * Whether a write of one key without an answer has come from the uncommitted end of a log. No checker
- * has seen which value it replaced there.
+ * Whether a write that no history has committed may have replaced `old`. One without an answer has come from the end of
+ * a log, where no checker has seen its old value. One that the merge has answered (X10) counts only if its peer had `old`.
  */
-function hasUnseenWrite(writes: readonly Write[], steps: readonly Step[], unmerged: readonly unknown[]): boolean {
-  return writes.some(({ value, isAcknowledged }) => {
-    if (isAcknowledged) return false
+function hasUnseenWrite(
+  old: string,
+  writes: readonly Write[],
+  steps: readonly Step[],
+  unmerged: readonly unknown[],
+): boolean {
+  return writes.some(({ value, under, isAcknowledged }) => {
+    if (isAcknowledged && under !== old) return false
     const results = steps.filter(({ to }) => to === value)
     const hasArrived = unmerged.includes(value) || results.some(({ isCarry }) => isCarry)
     return hasArrived && (value === null || results.every(({ isCarry }) => isCarry))

@@ -70,31 +70,34 @@ export class NightWrites {
     const rule = { merge: this.#writes % 2 === 0 ? 'keys' : 'store' } as const
     switch (kind) {
       case 'own':
-        return checker.follow([ownPrefix + value], value, store.set(ownPrefix + value, value))
+        return checker.follow(page, [ownPrefix + value], value, store.set(ownPrefix + value, value))
       case 'set':
-        return checker.follow([key], value, store.set(key, value))
+        return checker.follow(page, [key], value, store.set(key, value))
       case 'fenced':
         return locks.request(key, async (fence) => {
           checker.granted(key, fence.token)
-          await checker.follow([key], value, store.set(key, value, { fence }))
+          await checker.follow(page, [key], value, store.set(key, value, { fence }))
           await thread.sleep(this.#prng.pick([0, 0, 3_000]))
         })
       case 'delete':
-        return checker.follow([key], null, store.delete(key))
+        return checker.follow(page, [key], null, store.delete(key))
       case 'drop':
       case 'move': {
         const own = await store.entries(ownPrefix)
         if (own.length === 0) return
         const old = this.#prng.pick(own).key
-        if (kind === 'drop') return checker.follow([old], null, store.delete(old))
+        if (kind === 'drop') return checker.follow(page, [old], null, store.delete(old))
         const moved = store.transact({ then: [{ delete: old }, { set: key, value }] }, rule)
-        return void (await Promise.all([checker.follow([old], null, moved), checker.follow([key], value, moved)]))
+        return void (await Promise.all([
+          checker.follow(page, [old], null, moved),
+          checker.follow(page, [key], value, moved),
+        ]))
       }
       case 'transact': {
         const keys = ['left', 'right']
         if (this.#prng.chance(0.25))
-          return checker.follow(keys, null, store.transact({ then: keys.map((one) => ({ delete: one })) }, rule))
-        return checker.follow(keys, value, store.transact({ then: keys.map((set) => ({ set, value })) }, rule))
+          return checker.follow(page, keys, null, store.transact({ then: keys.map((one) => ({ delete: one })) }, rule))
+        return checker.follow(page, keys, value, store.transact({ then: keys.map((set) => ({ set, value })) }, rule))
       }
       case 'count': {
         if (this.#bits >= bitsMax) return
@@ -131,13 +134,14 @@ export class NightWrites {
    * Deletes a few ordinary keys, and then so many others that the machine forgets the first ones: those
    * of an earlier flood, or new ones. Or it only writes the keys of a flood.
    */
-  async #flood({ room: { store } }: SimPage, value: string): Promise<void> {
+  async #flood(page: SimPage, value: string): Promise<void> {
+    const { store } = page.room
     const checker = this.#checker
     const inTransactions = async (keys: readonly string[], text: string | null): Promise<void> => {
       for (let at = 0; at < keys.length; at += transactionOpsMax) {
         const part = keys.slice(at, at + transactionOpsMax)
         const then = part.map((key) => (text === null ? { delete: key } : { set: key, value: text }))
-        await checker.follow(part, text, store.transact({ then }, { merge: 'store' }))
+        await checker.follow(page, part, text, store.transact({ then }, { merge: 'store' }))
       }
     }
     const present = (await store.entries('')).map(({ key }) => key)
@@ -149,7 +153,7 @@ export class NightWrites {
       if (this.#prng.chance(0.3)) return
     }
     for (const key of present.filter((one) => /^(key|own) /.test(one) && this.#prng.chance(0.6)))
-      await checker.follow([key], null, store.delete(key))
+      await checker.follow(page, [key], null, store.delete(key))
     await inTransactions(keys, null)
   }
 }
