@@ -82,6 +82,33 @@ describe('[X10] a lease is a lease', () => {
     },
   )
 
+  it('his read of the box outlasts his gap, and his draft does not become a copy', async () => {
+    // Without a leader the lowest id sends, and a new sender reads the box first.
+    let trip = await together(2)
+    for (let i = 0; trip.ben.room.peerId > trip.ann.room.peerId; i++) trip = await together(2, `ids ${i}`)
+    const { ann, ben, doubles, network, done, until } = trip
+    const lock = await done(ann.room.locks.acquire('plan'))
+    await network.settle()
+    await ben.set('before', 1)
+    doubles.setLine('ben', 'silent')
+    await ben.set('drafted', 2)
+    const calls = new Set<string>()
+    doubles.mailbox.passes = ({ call, browser }) => {
+      if (browser.id === doubles.idOf('ben')) calls.add(call)
+      return true
+    }
+    // The box answers him again before signaling does.
+    const device = doubles.internet.device(doubles.idOf('ben'))
+    device.lag = 500
+    doubles.setLine('ben', 'up')
+    await network.advance(450)
+    expect([calls.has('list'), calls.has('put')]).toEqual([true, false])
+    device.lag = 0
+    await until(() => savingOf(ben) === 'saved')
+    await network.settle()
+    expect([lock.state, await ann.store()]).toMatchObject(['held', { before: 1, drafted: 2 }])
+  })
+
   const pairs = gaps.filter(([count]) => count === 2)
   it.runIf(isThorough).each(everyNth(pairs, 9))(
     'of %i, %s holds nothing and is %s for %i ms: the other keeps her lock',
