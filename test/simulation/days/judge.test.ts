@@ -119,6 +119,19 @@ describe('[X7] the judge', () => {
   })
 
   it.each([
+    ['Ann', []],
+    ['Bea', ['listed']],
+  ])('[X7] judges her saved seat on the list of a page of %s that merges before it is ready', (name, expected) => {
+    const { judge, open, show, call, rules, ann } = court()
+    const seat = call(ann, 'seat', 'seat/1', 1)
+    show(ann, 'saved', storeOf(seat))
+    const next = open(name)
+    judge.merged(next, true)
+    show(next, 'saving', listOf(seat))
+    expect(rules()).toEqual(expected)
+  })
+
+  it.each([
     [true, []],
     [false, ['lost-local']],
   ])('[X10] lets her later title stand for a local one, if a merge has listed that (%s)', (isListed, expected) => {

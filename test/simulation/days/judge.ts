@@ -102,6 +102,7 @@ export class Judge {
   /** Things that were won twice, by whether the first win was saved when the second call began. */
   readonly doubleWins = { saved: 0, unsaved: 0 }
   readonly #options: JudgeOptions
+  readonly #pages: Witness[] = []
   /** The work that is typed or done, and not yet saved, each with the page that has made it. */
   readonly #unsaved = new Map<Work, Witness>()
   /** Excused work that a page has lacked under `saved`, with that page and the true ms. A browser that is away may list it. */
@@ -121,7 +122,9 @@ export class Judge {
   }
 
   opened(name: string, browser: string): Witness {
-    return new Witness(name, browser, this.#options.now())
+    const page = new Witness(name, browser, this.#options.now())
+    this.#pages.push(page)
+    return page
   }
 
   /** The page has handed a write to the library, and its call has yet to settle. */
@@ -211,9 +214,12 @@ export class Judge {
   merged(page: Witness, doesBoxFail: boolean): void {
     page.mergedAt = this.#options.now()
     if (!doesBoxFail) return
+    // A history can end before its new page is ready.
+    const pages = this.#pages.filter(({ browser }) => browser === page.browser)
+    const hasShown = (work: Work): boolean => pages.some(({ seen }) => seen.has(work))
     for (const work of this.works) {
       const neverConflicts = work.kind === 'note' || work.kind === 'variable' || work.kind === 'text'
-      if (work.savedAt !== undefined && !neverConflicts && (page.seen.has(work) || rises(work)))
+      if (work.savedAt !== undefined && !neverConflicts && (hasShown(work) || rises(work)))
         work.mergedAt = page.mergedAt
     }
   }
