@@ -73,6 +73,7 @@ export class Process {
   /** Restarts the process. It loses its memory but not its disk. */
   restart(): void {
     this.epoch++
+    this.reads.length = 0
     this.isUp = true
     this.queue = []
     this.groups = this.boot()
