@@ -46,12 +46,13 @@ it.each(inTurns([2], range(60, 1), 10))(
     const desks = [await sit('ann'), await sit('ben'), await sit('cem')]
     const inTunnel = new Set<string>()
 
-    /** An overlap in a field that only she writes would be a false question. */
+    /** In a field that only she writes, only a lost answer is a reason to ask. */
     async function answer({ record }: (typeof desks)[number]): Promise<void> {
       const [question] = record.current.conflicts
       if (!question) return
-      expect(shared).toContain(question.field)
-      await done(record.answer(question.field, 'both'))
+      const isShared = shared.includes(question.field)
+      if (!isShared) expect(question.reason).toBe('unanswered')
+      await done(record.answer(question.field, isShared ? 'both' : 'mine'))
     }
 
     for (let step = 0; step < 120; step++) {
