@@ -42,7 +42,9 @@ beforeAll(async () => {
     if (site) break
   }
   if (!site) throw new Error('the server has printed no address')
-  browser = await chromium.launch({ executablePath: ensureChromium().path, args: [...chromiumArgs] })
+  // Playwright's `ignoreHTTPSErrors` ends with its page, so the copy of a closing tab would be refused.
+  const flags = [...chromiumArgs, '--ignore-certificate-errors']
+  browser = await chromium.launch({ executablePath: ensureChromium().path, args: flags })
 }, busy)
 
 afterAll(async () => {
@@ -53,7 +55,7 @@ afterAll(async () => {
 
 /** Opens an address in a browser of its own. The test fails unless its pages throw just the errors of these names. */
 async function visit(url: string, device: object = laptop, thrown: readonly string[] = []): Promise<Page> {
-  const context = await browser.newContext({ ...device, ignoreHTTPSErrors: true })
+  const context = await browser.newContext(device)
   context.setDefaultTimeout(timeout)
   const errors: Error[] = []
   context.on('weberror', (one) => errors.push(one.error()))
