@@ -7,7 +7,10 @@ import type { WebKitTab } from './webkit.js'
 
 interface Stall {
   readonly begins: 'between transactions' | 'in a transaction'
-  /** The stall ends after this, ms, or as soon as the other tab has written and still holds `lock`. */
+  /**
+   * The stall ends after this, ms, or as soon as the other tab has written and still holds `lock`. In a transaction it
+   * also ends once that tab has lost its quorum.
+   */
   readonly atMost: number
   readonly lock: string
 }
@@ -67,7 +70,10 @@ export async function stall(tab: WebKitTab, other: WebKitTab, how: Stall): Promi
       })
       channel.onmessage = async ({ data }) => {
         if (data !== 'now') return
-        room.addEventListener('statuschange', () => statuses.push(room.status))
+        room.addEventListener('statuschange', () => {
+          statuses.push(room.status)
+          if (room.status === 'no-quorum') void fetch(`${flag}/told`, { method: 'POST' })
+        })
         // On a busy machine the takeover outlasts a lease, so the lock is `unsure` before it is `held` again.
         do await room.store.set('meanwhile', 'by the other tab')
         while (window.kit.lock(lock).state === 'unsure')
@@ -82,11 +88,15 @@ export async function stall(tab: WebKitTab, other: WebKitTab, how: Stall): Promi
       const channel = new BroadcastChannel('stall')
       channel.postMessage(begins)
       await new Promise((resolve) => channel.addEventListener('message', resolve))
-      for (const since = performance.now(); performance.now() - since < atMost; window.kit.block(200)) {
+      const isSet = (path: string): boolean => {
         const request = new XMLHttpRequest()
-        request.open('GET', flag, false)
+        request.open('GET', path, false)
         request.send()
-        if (request.responseText === 'true') return true
+        return request.responseText === 'true'
+      }
+      for (const since = performance.now(); performance.now() - since < atMost; window.kit.block(200)) {
+        if (isSet(flag)) return true
+        if (begins === 'in a transaction' && isSet(`${flag}/told`)) break
       }
       return false
     },

@@ -165,7 +165,7 @@ test(
     expect((await b.acquire('of the other')).ok).toBe(true)
     const { hasWritten, statuses } = await stall(a, b, {
       begins: 'in a transaction',
-      atMost: 16_000,
+      atMost: 60_000,
       lock: 'of the other',
     })
     expect(hasWritten, 'WebKit keeps the database locked').toBe(false)
