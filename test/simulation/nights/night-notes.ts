@@ -102,7 +102,8 @@ export class NightNotes {
     if (place === 'game') this.#game ??= replicate(room, 'notes', rules)
     const provider = place === 'plan' || place === 'diary' ? this.#open(place) : undefined
     await provider?.loaded
-    if (!writes) return
+    // Another step of this page may have closed the document meanwhile.
+    if (!writes || (provider && provider !== this.#providers.get(place))) return
     if (place === 'store') await room.store.set(note, note)
     else if (place === 'variable') await room.variable(note).set(note)
     else if (place === 'game') await this.#game?.dispatch(note)
